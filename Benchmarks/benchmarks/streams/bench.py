@@ -1,8 +1,6 @@
 """Starts a system, and runs the generator in Benchmarks/benchmarks/tokengen against it."""
 
 import json
-import os
-import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -15,6 +13,7 @@ from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK, free_ports
 from testbed.running import fresh_folder
 
+from benchmarks import baseline
 from benchmarks.loadgen.compiler import compile_c
 from benchmarks.loadgen.driver import Phase
 from benchmarks.peers.nats_system import NatsSystem
@@ -85,23 +84,16 @@ class Bench:
             system = RedisSystem(self.binary, folder, REDIS_REPLICAS[self.name])
         else:
             system = RaftdSystem(self.binary, folder)
-        try:
-            system.start()
+        with system.running():
             system.wait_leader()
             yield system
-        except NodeFailure as failure:
-            raise NodeFailure(f"{failure}; data and logs are in {folder}") from None
-        finally:
-            system.kill()
-        shutil.rmtree(folder)
-        # The next run must not pay for the writeback of this one.
-        os.sync()
 
     def run(
         self, system: System, ports: list[int], seconds: float, replies: int, readers: int = 2, interval_ms: int = 50
     ) -> Result:
         """Raises NodeFailure unless every reader gets every token once and in order."""
-        arguments = [self.generator, self.name, replies, readers, interval_ms, min(1, seconds / 4), seconds, *ports]
+        protocol = "raftd" if self.name == baseline.NAME else self.name
+        arguments = [self.generator, protocol, replies, readers, interval_ms, min(1, seconds / 4), seconds, *ports]
         process = children.start(list(map(str, arguments)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
         def expect(start: str) -> str:

@@ -9,6 +9,7 @@ status 1 if a token is lost, duplicated or out of order, another client is distu
 import argparse
 import resource
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -18,16 +19,17 @@ from testbed.node import NodeFailure
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 
-from benchmarks import comparisons, database_peers
+from benchmarks import baseline, comparisons, database_peers
 from benchmarks.peers import binaries
 from benchmarks.peers.report import version
+from benchmarks.rounds import interleave
 from benchmarks.streams.bench import REDIS_REPLICAS, Bench, Result, build
+from benchmarks.streams.limit import find_limit
 
 SYSTEMS = ["raftd", *REDIS_REPLICAS, "nats"]
 TITLES = {"redis": "Redis {}", "redis-replicated": "Redis {}, WAITAOF", "nats": "NATS {}"}
 COLUMNS = ["system", "replies", "delivered/s", "batches/s", "p50 ms", "p99 ms", "server CPU s/s", "generator CPU s/s"]
 DELIVERIES_PER_REPLY = 2 * 50
-BISECTIONS = 2
 DELAY_ROUNDS = 3
 DELAY_GOAL = 1.5
 WATCH_PAUSE_SECONDS = 15
@@ -41,7 +43,7 @@ def main() -> int:
     found = {"raftd": Programs.find().raftd} if "raftd" in options.systems else {}
     if names := [name for name in REDIS_REPLICAS if name in options.systems]:
         found |= dict.fromkeys(names, database_peers.redis_server())
-    found |= binaries.find(options.systems, options.binaries)
+    found |= binaries.find(options.systems, options.binaries) | baseline.binaries(options)
     print(", ".join(f"{name} {version(str(binary), '--version')}" for name, binary in found.items()))
     with TemporaryDirectory() as folder:
         generator = build(Path(folder))
@@ -64,53 +66,45 @@ def keeps_up(replies: int, result: Result) -> bool:
 
 def ramp(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[str]:
     print(markdown_head("All steps", *COLUMNS))
-    sustained = {name: saturate(bench, options) for name, bench in benches.items()}
-    most = {name: max(steps, default=0) for name, steps in sustained.items()}
-    print(markdown_head(f"The largest load with a p99 of at most {options.max_p99:g} ms", *COLUMNS))
+    limits: dict[str, list[int]] = {name: [] for name in benches}
+    for _, name in interleave(list(benches), options.rounds):
+        step = partial(sustains, benches[name], options)
+        limits[name].append(find_limit(step, options.replies, options.max_replies, limits[name]))
+    most = {name: median(rounds) for name, rounds in limits.items()}
+    print(markdown_head(f"The most replies with a p99 of at most {options.max_p99:g} ms", "system", "median", "rounds"))
     for name, replies in most.items():
         label = f"{name} (not saturated)" if replies >= options.max_replies else name
-        print(row(label, replies, sustained[name][replies]) if replies else markdown_row(name, "none"))
+        print(markdown_row(label, f"{replies:,}", "; ".join(f"{each:,}" for each in limits[name])))
     if options.record:
-        comparisons.record(options.record, [comparison(benches, most, options.max_p99)])
+        yield from record(benches, limits, options)
     if "raftd" in most and most["raftd"] < (goal := max(options.replies, most.get("nats", 0))):
         yield f"raftd sustains {most['raftd']} replies; the goal is {goal}"
 
 
-def comparison(benches: dict[str, Bench], most: dict[str, int], max_p99: float) -> comparisons.Comparison:
-    peers: dict[str, float] = {
-        title.format(version(str(benches[name].binary), "--version")): most[name] for name, title in TITLES.items()
-    }
-    return comparisons.Comparison(f"Largest load with a p99 of {max_p99:g} ms", "replies", most["raftd"], peers)
+def record(benches: dict[str, Bench], limits: dict[str, list[int]], options: argparse.Namespace) -> Iterator[str]:
+    versions = {name: version(str(bench.binary), "--version") for name, bench in benches.items()}
+    most = {name: median(rounds) for name, rounds in limits.items()}
+    peers = {title.format(versions[name]): most[name] for name, title in TITLES.items() if most.get(name)}
+    if not peers or not most["raftd"]:
+        yield "nothing was recorded, because raftd or all peers sustained no load"
+        return
+    result = comparisons.Comparison(
+        f"Largest load with a p99 of {options.max_p99:g} ms", "replies", most["raftd"], peers
+    )
+    comparisons.record(options.record, [result], versions=versions, rounds=limits)
 
 
-def saturate(bench: Bench, options: argparse.Namespace) -> dict[int, Result]:
-    """The sustained steps, by their number of replies. Doubles the load until a step fails, and then bisects."""
-    sustained = {}
-
-    def sustains(replies: int) -> bool:
-        try:
-            with bench.started() as system:
-                result = bench.run(system, system.client_ports, options.seconds, replies)
-        except NodeFailure as failure:
-            if bench.name == "raftd" and "wrong delivery" in str(failure):
-                raise
-            print(markdown_row(bench.name, f"{replies:,}", f"FAILED: {failure}"), flush=True)
-            return False
-        print(row(bench.name, replies, result), flush=True)
-        if keeps_up(replies, result) and result.p99_ms <= options.max_p99:
-            sustained[replies] = result
-        return replies in sustained
-
-    upper = options.replies
-    while sustains(upper):
-        if upper >= options.max_replies:
-            return sustained
-        upper = min(2 * upper, options.max_replies)
-    for _ in range(BISECTIONS):
-        middle = (max(sustained, default=0) + upper + 1) // 2
-        if not sustains(middle):
-            upper = middle
-    return sustained
+def sustains(bench: Bench, options: argparse.Namespace, replies: int) -> bool:
+    try:
+        with bench.started() as system:
+            result = bench.run(system, system.client_ports, options.seconds, replies)
+    except NodeFailure as failure:
+        if bench.name == "raftd" and "wrong delivery" in str(failure):
+            raise
+        print(markdown_row(bench.name, f"{replies:,}", f"FAILED: {failure}"), flush=True)
+        return False
+    print(row(bench.name, replies, result), flush=True)
+    return keeps_up(replies, result) and result.p99_ms <= options.max_p99
 
 
 def delay(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[str]:
@@ -154,18 +148,20 @@ def parse() -> argparse.Namespace:
     add = parser.add_argument
     add("--parts", nargs="+", choices=PARTS, default=list(PARTS), help="(default: all)")
     add("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS, help="(default: all)")
+    add("--rounds", type=int, default=3, metavar="N", help="of the ramp (default: 3)")
     add("--replies", type=int, default=200, metavar="N", help="of the first step and the soak (default: 200)")
     add("--max-replies", type=int, default=6400, metavar="N", help="of the last step (default: 6,400)")
     add("--max-p99", type=float, default=250, metavar="MS", help="beyond it a system is saturated (default: 250)")
     add("--seconds", type=float, default=5, metavar="S", help="of each step, and each row of delay (default: 5)")
     add("--soak-seconds", type=float, default=120, metavar="S", help="(default: 120)")
     add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure/peers)")
+    baseline.add_option(parser)
     comparisons.add_record_option(parser, "streams")
     options = parser.parse_args()
-    if options.record and ("ramp" not in options.parts or set(options.systems) != set(SYSTEMS)):
-        parser.error("--record needs the part ramp, and all systems")
-    if min(options.replies, options.seconds, options.soak_seconds) < 1:
-        parser.error("--replies, --seconds and --soak-seconds must be at least 1")
+    if options.record and ("ramp" not in options.parts or not set(options.systems) > {"raftd"}):
+        parser.error("--record needs the part ramp, raftd and a peer")
+    if min(options.rounds, options.replies, options.max_replies, options.seconds, options.soak_seconds) < 1:
+        parser.error("--rounds, --replies, --max-replies, --seconds and --soak-seconds must be at least 1")
     if "soak" in options.parts and "raftd" not in options.systems:
         parser.error("the soak needs raftd: add it to --systems, or select other --parts")
     return options
