@@ -1,0 +1,115 @@
+"""One run: a fresh cluster of one system under a fixed rate of puts."""
+
+import os
+import time
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from testbed.running import fresh_folder
+
+from benchmarks.loadgen.driver import Generator, Load, Phase
+from benchmarks.peers.raftd_system import RaftdSystem
+from benchmarks.peers.rows import PEER_PROTOCOLS
+from benchmarks.peers.system import System
+from benchmarks.peers.trial import new_system
+
+from .snapshots import WAIT_SECONDS, SnapshotCounter, approach_snapshot, force_snapshot, last_applied
+
+NO_SNAPSHOTS = "no-snapshots"
+CONNECTIONS = 8
+CLIENTS_PER_CONNECTION = 64
+WARM_UP_RATE = 100
+WARM_UP_SECONDS = 3
+"""A new raftd node prepares log segments meanwhile."""
+PRELOAD_SHARE = 0.54
+"""After a snapshot of this share of the keys, the next is due soon after the last key."""
+
+
+@dataclass(frozen=True)
+class SteadyLoad:
+    rate: int
+    seconds: float
+    keys: int
+    is_preloaded: bool
+    value_bytes: int = 1024
+
+
+@dataclass(frozen=True)
+class Run(Phase):
+    snapshots: list[int]
+    """How many each node completed; the leader is first."""
+    leader_changed: bool
+
+
+def needs_snapshot(name: str) -> bool:
+    return name != NO_SNAPSHOTS and name not in PEER_PROTOCOLS
+
+
+def problems(name: str, run: Run) -> list[str]:
+    """The reasons why a run did not measure what it should."""
+    found = []
+    if run.failed:
+        found.append(f"{run.failed:,} requests failed: {run.first_error}")
+    if run.leader_changed:
+        found.append("the leader changed; repeat the run on a quiet machine")
+    if needs_snapshot(name) and not all(run.snapshots):
+        found.append("a node completed no snapshot; raise --seconds")
+    if name == NO_SNAPSHOTS and any(run.snapshots):
+        found.append("the size of the log caused a snapshot; lower --seconds")
+    return found
+
+
+@dataclass(frozen=True)
+class Trial:
+    binaries: dict[str, Path]
+    """By system."""
+    generator: Path
+    load: SteadyLoad
+
+    def run(self, name: str) -> Run:
+        """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
+        system = new_system(name, self.binaries[name], fresh_folder(f"steady-{name}"), "put")
+        if isinstance(system, RaftdSystem) and name == NO_SNAPSHOTS:
+            system.flags = ("--snapshot-entries=100000000",)
+        with system.running():
+            if self.load.is_preloaded:
+                self._preload(name, system)
+            return self._measure(name, system)
+
+    def _connect(self, name: str, port: int) -> Generator:
+        protocol = PEER_PROTOCOLS.get(name, "grpc")
+        puts = Load(protocol, "put", CONNECTIONS, CLIENTS_PER_CONNECTION, self.load.keys, self.load.value_bytes)
+        return Generator(self.generator, puts, [port])
+
+    def _preload(self, name: str, system: System) -> None:
+        with self._connect(name, system.client_ports[system.wait_leader()]) as generator:
+            first = round(PRELOAD_SHARE * self.load.keys) if needs_snapshot(name) else self.load.keys
+            generator.send(first).check()
+            if isinstance(system, RaftdSystem):
+                force_snapshot(system.cluster)
+            if isinstance(system, RaftdSystem) and needs_snapshot(name):
+                generator.send(self.load.keys - first).check()
+                approach_snapshot(system.cluster, generator, self.load.rate, self.load.value_bytes)
+        os.sync()
+
+    def _measure(self, name: str, system: System) -> Run:
+        leader = system.wait_leader()
+        awaits_snapshot = self.load.is_preloaded and needs_snapshot(name)
+        with self._connect(name, system.client_ports[leader]) as generator:
+            generator.run_at(WARM_UP_RATE, WARM_UP_SECONDS).check()
+            # A snapshot that began during the preload does not count.
+            start = last_applied(system.cluster.nodes[leader]) if isinstance(system, RaftdSystem) else 0
+            counter = SnapshotCounter(system.snapshot_indexes(), start)
+            earliest_end = time.monotonic() + self.load.seconds
+
+            def should_stop() -> bool:
+                counter.update(system.snapshot_indexes())
+                return awaits_snapshot and all(counter.counts) and time.monotonic() >= earliest_end
+
+            seconds = self.load.seconds + (WAIT_SECONDS if awaits_snapshot else 0)
+            phase = generator.run_at(self.load.rate, seconds, should_stop)
+        if phase.succeeded == 0:
+            phase.check()
+        counter.update(system.snapshot_indexes())
+        snapshots = counter.counts[leader:] + counter.counts[:leader]
+        return Run(**asdict(phase), snapshots=snapshots, leader_changed=system.wait_leader() != leader)
