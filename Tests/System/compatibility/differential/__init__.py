@@ -1,0 +1,1 @@
+"""Runs the same generated programs on two releases, and compares what the programs can observe."""
