@@ -4,7 +4,6 @@ Makes the Python client for programs without asyncio of the one with it: clients
 --check it only tells whether that was forgotten; exit status 1 then.
 """
 
-import ast
 import re
 import subprocess
 from pathlib import Path
@@ -16,27 +15,21 @@ from testbed.running import Arguments, run
 
 CLIENT = REPOSITORY / "clients" / "python" / "src" / "raftd"
 FILES = [
-    "binding.py",
     "client.py",
     "connections.py",
     "follower.py",
     "heaps.py",
-    "log_handle.py",
-    "logs.py",
-    "replies.py",
     "reply.py",
     "reply_events.py",
-    "reply_log.py",
     "session.py",
     "single_use.py",
-    "staging.py",
     "streams.py",
     "tls.py",
     "transport.py",
     "watch.py",
     "writer.py",
 ]
-"""The others differ by nature, and are written twice."""
+"""The others differ by nature, and are written twice or have no blocking form."""
 
 NAMES = {
     "AbstractAsyncContextManager": "AbstractContextManager",
@@ -44,7 +37,6 @@ NAMES = {
     "AsyncFollower": "Follower",
     "AsyncHeap": "Heap",
     "AsyncHeaps": "Heaps",
-    "AsyncReplies": "Replies",
     "AsyncReply": "Reply",
     "AsyncSession": "Session",
     "AsyncTransport": "Transport",
@@ -55,22 +47,6 @@ NAMES = {
     "anext": "next",
     "asyncio": "time",
 }
-ADAPTERS_ONLY = {
-    "replies.py": ("async def resume(", "async def pending(", "async def delete("),
-    "reply.py": (
-        "ENDING_SECONDS =",
-        "async def _ends_soon(",
-        "async def _framework_run(",
-        "if framework :=",
-        "if (run := pieces.RUN",
-        "self._run:",
-        "self._run =",
-        "self._before_completion",
-        "for callback in self._before_completion",
-    ),
-    "reply_log.py": ("async def write_if_current(",),
-}
-"""The beginnings of the statements to omit. Only adapters reach them, and their replies are asynchronous."""
 HEAD = "# Made of ../_async/{name} by scripts/lib/sync_client.py: edit that.\n\n"
 
 
@@ -92,16 +68,6 @@ def main() -> int:
     return 1 if options.check and is_old else 0
 
 
-def needed_source(file: Path) -> str:
-    lines = file.read_text().splitlines(keepends=True)
-    omitted: set[int] = set()
-    for node in ast.walk(ast.parse("".join(lines))):
-        if isinstance(node, ast.stmt) and lines[node.lineno - 1].lstrip().startswith(ADAPTERS_ONLY.get(file.name, ())):
-            first = min(each.lineno for each in [node, *getattr(node, "decorator_list", [])])
-            omitted.update(range(first, (node.end_lineno or first) + 1))
-    return "".join(line for number, line in enumerate(lines, 1) if number not in omitted)
-
-
 def converted(file: Path) -> str:
     from unasync import Rule, unasync_files
 
@@ -109,7 +75,7 @@ def converted(file: Path) -> str:
         source = Path(folder, "_async", file.name)
         source.parent.mkdir()
         # The one type that has no counterpart.
-        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", needed_source(file)).replace("Awaitable, ", ""))
+        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", file.read_text()).replace("Awaitable, ", ""))
         unasync_files([str(source)], [Rule("/_async/", "/_sync/", NAMES)])
         target = Path(folder, "_sync", file.name)
         target.write_text(HEAD.format(name=file.name) + target.read_text())

@@ -18,7 +18,8 @@ RELEASES = list(dropwhile(lambda release: release != "0.5", releases()))
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "test_replace.py", "client.test.js"], "own": ["test_feed.py"]}
 FIXTURE_EDITS = {
-    # A private module that has moved.
+    # Private names that have moved.
+    "raftd._async.reply.ENDING_SECONDS": "raftd._async.replies.ENDING_SECONDS",
     "raftd.langgraph._reading": "raftd.langgraph._keyed.reading",
     # The saver's fake transport has only keys. Like the real one, it must raise when a listing gets 404.
     "            self.bytes_read += len(answer.body)\n": """\

@@ -18,7 +18,7 @@ def imported(file, package):
             yield from (module, *(f"{module}.{alias.name}" for alias in node.names))
 
 
-@pytest.mark.parametrize("folder", ["_async", "_sync", "_conversations"])
+@pytest.mark.parametrize("folder", ["_async", "_sync", "_operations", "_conversations"])
 def test_there_is_no_import_cycle(folder):
     package = f"raftd.{folder}"
     files = Path(raftd.__file__).with_name(folder).glob("*.py")

@@ -217,7 +217,7 @@ async def test_a_decision_completes_one_reply(url):
 
 @asynchronous
 async def test_a_decision_supersedes_no_question(url, monkeypatch):
-    monkeypatch.setattr("raftd._async.reply.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
 
     async def ask_later(requests):
         for _ in range(requests):

@@ -287,7 +287,7 @@ def test_a_hold_renews_the_logs_that_it_has_not_written(follower: Follower) -> N
         follower.rewrite = record
         async with scene.holding(is_prefix=True) as held:
             await held.log(scene.name, "").write(append=[2])
-            await held.log(f"{scene.name}/popped", "").pop(lambda _: asyncio.sleep(0))
+            await held.log(f"{scene.name}/popped", "").pop(lambda _: None)
             await held.log(f"{scene.name}/deleted", "").delete()
         assert renewed == ["idle"]
         assert await scene.other.session(f"{scene.name}/deleted").info() is None

@@ -8,10 +8,11 @@ from typing import Generic
 
 from . import _events as events
 from ._batches import resumption
-from ._events import E, Event, KeyChange, Readers, SessionExtend
+from ._events import E, Event, KeyChange, Readers, SessionAppend, SessionExtend
 from ._json import loads
 from ._messages import Call, Request, query
 from ._queues import Lane
+from ._sessions import RECORDS
 from ._sse import Parser
 
 SILENCE_SECONDS = 15.0
@@ -55,7 +56,8 @@ class Changes(Generic[E]):
             event = replace(read(loads(fields["data"])), id=fields["id"])
             if isinstance(event, SessionExtend) and event.id in self._batch_starts:
                 event = replace(event, first_index=max(event.first_index, self._batch_starts[event.id]))
-            self.events.append(event)
+            if not (isinstance(event, SessionAppend | SessionExtend) and event.session.endswith(RECORDS)):
+                self.events.append(event)
         # An event `error` needs nothing here: the node ends the stream, and tells the reason when it is asked again.
         if "id" in fields:
             self._last_id = fields["id"]

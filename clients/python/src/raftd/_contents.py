@@ -3,14 +3,16 @@
 from base64 import b64decode, b64encode
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from hashlib import sha256
 from math import inf
+from typing import Any
 
 from ._encodings import encoding_of
 from ._errors import Conflict, RaftdError
 from ._files import Source
 from ._keys import if_match, if_revision
-from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
+from ._messages import Answer, Call, Page, Request, json_request, paged, query, segment, thing
 from ._queues import Lane
 
 RANGE_SIZE = 8 * 1024 * 1024
@@ -110,16 +112,12 @@ def listed_info(heap: str) -> Call[HeapInfo | None]:
 
 
 def page(prefix: str, start_after: str | None = None) -> Call[Page[ListedHeap]]:
-    def read(answer: Answer) -> Page[ListedHeap]:
-        document = answer.json()
-        items = [
-            ListedHeap(each["revision"], each["size"], each["digest"], each["heap"], each["type"], each["tags"])
-            for each in document["results"]
-        ]
-        return Page(items, None if document["next"] is None else page(prefix, document["next"]))
+    def heap_of(each: dict[str, Any]) -> ListedHeap:
+        return ListedHeap(each["revision"], each["size"], each["digest"], each["heap"], each["type"], each["tags"])
 
     path = "/v1/heaps" + query(contents="true", prefix=prefix, start_after=start_after)
-    return Call(Request(f"list heaps {prefix}*", "GET", path), read)
+    request = Request(f"list heaps {prefix}*", "GET", path)
+    return paged(request, "results", heap_of, partial(page, prefix))
 
 
 class Download:

@@ -1,6 +1,9 @@
-"""The releases of the agent frameworks that the adapters were tested with."""
+"""The releases of the agent frameworks that the adapters were tested with, and access to their frames."""
 
+import sys
+from collections.abc import Iterator
 from importlib import metadata
+from types import FrameType
 
 from ._errors import RaftdError
 
@@ -11,6 +14,17 @@ TESTED = {
     "langgraph-checkpoint": ("3.0.0", "4.4.2"),
     "openai-agents": ("0.28.0", "0.30.0"),
 }
+
+
+def call_stack() -> Iterator[FrameType]:
+    """The frames of the running task, innermost first."""
+    frame: FrameType | None = sys._getframe()
+    while frame := frame and frame.f_back:
+        yield frame
+
+
+def module_of(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__"))
 
 
 def unsupported(package: str, problem: object) -> RaftdError:

@@ -2,8 +2,9 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from functools import partial
 
-from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._messages import Answer, Call, Page, Request, json_request, paged, query, segment
 
 
 @dataclass(frozen=True)
@@ -16,15 +17,10 @@ class TaggedHeap:
 
 def tagged(tags: Mapping[str, str], prefix: str, start_after: str | None = None) -> Call[Page[TaggedHeap]]:
     """The heaps that have all these tags."""
-
-    def read(answer: Answer) -> Page[TaggedHeap]:
-        document = answer.json()
-        items = [TaggedHeap(result["heap"], result["tags"]) for result in document["results"]]
-        return Page(items, None if document["next"] is None else tagged(tags, prefix, document["next"]))
-
     wanted = [f"{key}={value}" for key, value in tags.items()]
     path = "/v1/heaps" + query(tag=wanted, prefix=prefix, start_after=start_after)
-    return Call(Request(f"list heaps {prefix}*", "GET", path), read)
+    request = Request(f"list heaps {prefix}*", "GET", path)
+    return paged(request, "results", lambda each: TaggedHeap(each["heap"], each["tags"]), partial(tagged, tags, prefix))
 
 
 def tags(heap: str) -> Call[dict[str, str]]:

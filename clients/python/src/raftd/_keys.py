@@ -1,9 +1,10 @@
 """Keys and their values: `/v1/kv`."""
 
 from dataclasses import dataclass
+from functools import partial
 
 from ._lease import Lease, claim_text
-from ._messages import Answer, Call, Page, Request, key_of, query, segment, thing, value_of
+from ._messages import Answer, Call, Page, Request, key_of, paged, paged_deletion, query, segment, thing, value_of
 
 
 @dataclass(frozen=True)
@@ -48,35 +49,21 @@ def delete(key: str, expected_revision: int | None) -> Call[bool]:
 
 
 def delete_prefix(prefix: str) -> Call[Page[int]]:
-    """Each page is how many keys were deleted by one write."""
-
-    def read(answer: Answer) -> Page[int]:
-        document = answer.json()
-        return Page([document["deleted"]], None if document["next"] is None else delete_prefix(prefix))
-
-    return Call(Request(f"delete {prefix}*", "DELETE", "/v1/kv" + query(prefix=prefix)), read)
+    return paged_deletion(Request(f"delete {prefix}*", "DELETE", "/v1/kv" + query(prefix=prefix)))
 
 
 def page(prefix: str, limit: int, start_after: str | None = None) -> Call[Page[KeyValue]]:
-    def read(answer: Answer) -> Page[KeyValue]:
-        document = answer.json()
-        items = [KeyValue(key_of(entry), value_of(entry), entry["revision"]) for entry in document["entries"]]
-        return Page(items, None if document["next"] is None else page(prefix, limit, document["next"]))
-
     path = "/v1/kv" + query(prefix=prefix, limit=limit, start_after=start_after)
-    return Call(Request(f"list {prefix}*", "GET", path), read)
+    request = Request(f"list {prefix}*", "GET", path)
+    after = partial(page, prefix, limit)
+    return paged(request, "entries", lambda each: KeyValue(key_of(each), value_of(each), each["revision"]), after)
 
 
 def revisions(prefix: str, limit: int, start_after: str | None = None) -> Call[Page[tuple[str, int]]]:
     """Keys with their revisions, and without their values."""
-
-    def read(answer: Answer) -> Page[tuple[str, int]]:
-        document = answer.json()
-        items = [(key_of(entry), entry["revision"]) for entry in document["entries"]]
-        return Page(items, None if document["next"] is None else revisions(prefix, limit, document["next"]))
-
     path = "/v1/kv" + query(prefix=prefix, limit=limit, start_after=start_after, values="false")
-    return Call(Request(f"list {prefix}*", "GET", path), read)
+    request = Request(f"list {prefix}*", "GET", path)
+    return paged(request, "entries", lambda each: (key_of(each), each["revision"]), partial(revisions, prefix, limit))
 
 
 def if_revision(revision: int | None) -> dict[str, str]:

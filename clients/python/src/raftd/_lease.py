@@ -17,6 +17,8 @@ from ._messages import Answer, Call, segment
 T = TypeVar("T")
 
 SHORTEST_PAUSE_SECONDS = 0.05
+LONGEST_SLEEP_SECONDS = 1.0
+"""Timers stand still while the machine is suspended, so a holder checks the clock this often."""
 
 
 class Claim(ABC):
@@ -179,7 +181,7 @@ def _handed_over(name: str, token: int, ttl: float) -> Lease:
 
 
 def _with_header(call: Call[T], header: str, claim: str) -> Call[T]:
-    return replace(call, request=replace(call.request, headers={**call.request.headers, header: claim}))
+    return replace(call, request=call.request.with_headers({**call.request.headers, header: claim}))
 
 
 class _Ending(Claim):

@@ -1,11 +1,12 @@
 """Leases, rights that one client has at a time for as long as it renews them: `/v1/leases`."""
 
 from dataclasses import dataclass, replace
+from functools import partial
 from os import getpid
 from socket import gethostname
 from typing import Any
 
-from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
+from ._messages import Answer, Call, Page, Request, json_request, paged, query, segment, thing
 from ._queues import Lane
 
 MAX_RENEWED = 1000
@@ -79,13 +80,9 @@ def holder(lease: str, after: int | None, wait: float) -> Call[Holder | None]:
 
 
 def holders(prefix: str, start_after: str | None = None) -> Call[Page[Holder]]:
-    def read(answer: Answer) -> Page[Holder]:
-        document = answer.json()
-        items = [_holder(members["name"], members) for members in document["leases"]]
-        return Page(items, None if document["next"] is None else holders(prefix, document["next"]))
-
     path = "/v1/leases" + query(prefix=prefix, start_after=start_after)
-    return Call(Request(f"list leases {prefix}*", "GET", path), read)
+    request = Request(f"list leases {prefix}*", "GET", path)
+    return paged(request, "leases", lambda each: _holder(each["name"], each), partial(holders, prefix))
 
 
 def _holder(lease: str, members: dict[str, Any]) -> Holder:

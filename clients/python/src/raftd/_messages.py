@@ -116,6 +116,29 @@ class Page(Generic[T]):
     next: "Call[Page[T]] | None"
 
 
+def paged(
+    request: Request, member: str, item_of: Callable[[Any], T | None], after: Callable[[str], Call[Page[T]]]
+) -> Call[Page[T]]:
+    """A page of the list in this `member` of the response, without None. `after` makes the call for the next one."""
+
+    def read(answer: Answer) -> Page[T]:
+        document = answer.json()
+        items = [item for item in map(item_of, document[member]) if item is not None]
+        return Page(items, None if document["next"] is None else after(document["next"]))
+
+    return Call(request, read)
+
+
+def paged_deletion(request: Request) -> Call[Page[int]]:
+    """Each page has the number of keys or logs that one write has deleted."""
+
+    def read(answer: Answer) -> Page[int]:
+        document = answer.json()
+        return Page([document["deleted"]], None if document["next"] is None else paged_deletion(request))
+
+    return Call(request, read)
+
+
 def new_key() -> str:
     """A random idempotency key."""
     return urandom(16).hex()

@@ -100,6 +100,12 @@ class Write:
         return b"{%b}" % b",".join(parts)
 
 
+def check_condition(if_revision: int | None, if_exists: bool) -> None:
+    check(if_revision=if_revision, if_exists=if_exists)
+    if if_exists and if_revision == 0:
+        raise ValueError("if_exists contradicts if_revision=0, which means that the log must not exist")
+
+
 def closure(reason: str | None, stopped: bool = False) -> Closure:
     check(reason=reason)
     if reason is not None and not 0 < len(reason.encode()) <= MAX_REASON_BYTES:

@@ -3,11 +3,12 @@
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum
+from functools import partial
 from typing import Any, Literal, get_args
 
 from ._errors import Conflict, NotFound
 from ._json import loads
-from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
+from ._messages import Answer, Call, Page, Request, json_request, paged, paged_deletion, query, segment, thing
 
 
 class Unset(Enum):
@@ -100,12 +101,8 @@ class SessionInfo:
 
 
 def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
-    def read(answer: Answer) -> Page[str]:
-        document = answer.json()
-        items = document["sessions"]
-        return Page(items, None if document["next"] is None else names(prefix, document["next"], order))
-
-    return Call(listing(prefix, order, start_after=start_after), read)
+    request = listing(prefix, order, start_after=start_after)
+    return paged(request, "sessions", str, partial(names, prefix, order=order))
 
 
 def details(
@@ -113,13 +110,12 @@ def details(
 ) -> Call[Page[SessionInfo]]:
     """For an adapter's prefix, under which the name alone identifies an attachment."""
 
-    def read(answer: Answer) -> Page[SessionInfo]:
-        document = answer.json()
-        listed = [each for each in document["sessions"] if with_attached or _is_listed(each["name"], prefix)]
-        following = None if document["next"] is None else details(prefix, order, state, document["next"], with_attached)
-        return Page([info_of(members["name"], members) for members in listed], following)
+    def listed(log: dict[str, Any]) -> SessionInfo | None:
+        is_listed = with_attached or not has_attachment_name(log["name"]) or ATTACHED in str(prefix)
+        return info_of(log["name"], log) if is_listed else None
 
-    return Call(listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None), read)
+    request = listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None)
+    return paged(request, "sessions", listed, partial(details, prefix, order, state, with_attached=with_attached))
 
 
 def newest(prefix: str, limit: int, after: str | None) -> Call[tuple[list[SessionInfo], str | None]]:
@@ -134,10 +130,6 @@ def newest(prefix: str, limit: int, after: str | None) -> Call[tuple[list[Sessio
 
 def has_attachment_name(name: str) -> bool:
     return f"{ATTACHED}replies/" in f"{name}/" or name.endswith(PAUSED)
-
-
-def _is_listed(name: str, prefix: object) -> bool:
-    return not has_attachment_name(name) or ATTACHED in str(prefix)
 
 
 def listing(prefix: str, order: Order, limit: int = PAGE_LOGS, **parameters: str | None) -> Request:
@@ -157,16 +149,10 @@ def info(session: str) -> Call[SessionInfo | None]:
 
 def entries(session: str, start_after: int | str | None, newest_first: bool, contains: str | None) -> Call[Page[Entry]]:
     """A page may be empty though there are more: a node reads only so many entries for one that has `contains`."""
-
-    def read(answer: Answer) -> Page[Entry]:
-        document = answer.json()
-        items = [entry_of(members) for members in document["entries"]]
-        following = document["next"]
-        return Page(items, None if following is None else entries(session, following, newest_first, contains))
-
     order = "desc" if newest_first else None
     path = path_of(session) + "/entries" + query(start_after=start_after, order=order, contains=contains)
-    return Call(Request(f"read session {session}", "GET", path), read)
+    request = Request(f"read session {session}", "GET", path)
+    return paged(request, "entries", entry_of, lambda after: entries(session, after, newest_first, contains))
 
 
 def latest(session: str) -> Call[Entry | None]:
@@ -209,13 +195,7 @@ def trim(session: str, before: int) -> Call[int]:
 
 
 def delete_prefix(prefix: str) -> Call[Page[int]]:
-    """Each page is how many logs were deleted by one write."""
-
-    def read(answer: Answer) -> Page[int]:
-        document = answer.json()
-        return Page([document["deleted"]], None if document["next"] is None else delete_prefix(prefix))
-
-    return Call(Request(f"delete sessions {prefix}*", "DELETE", "/v1/sessions" + query(prefix=prefix)), read)
+    return paged_deletion(Request(f"delete sessions {prefix}*", "DELETE", "/v1/sessions" + query(prefix=prefix)))
 
 
 def path_of(session: str) -> str:

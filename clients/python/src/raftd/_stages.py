@@ -2,12 +2,15 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import TypeVar
 from uuid import uuid4
 
 from ._errors import InvalidRequest
 from ._messages import Answer, Call, Request, query
 from ._session_writes import MAX_ENTRIES, Message, conditional, encoded
 from ._sessions import path_of
+
+T = TypeVar("T")
 
 PART_BYTES = 1_000_000
 """Of a part with more than one entry. So a part stays below the limit on JSON values, and delays no other write."""
@@ -49,17 +52,22 @@ class Stage:
 
 def parts(messages: Iterable[Message]) -> Iterator[list[bytes]]:
     """The entries of each request, encoded when they are needed."""
-    part: list[bytes] = []
-    size = 0
-    for message in messages:
-        (entry,) = encoded([message])
-        if part and (size + len(entry) > PART_BYTES or len(part) == MAX_ENTRIES):
-            yield part
-            part = []
-            size = 0
-        part.append(entry)
-        size += len(entry) + 1
-    yield part
+    entries = (entry for message in messages for entry in encoded([message]))
+    return batched(((entry, len(entry) + 1) for entry in entries), PART_BYTES + 1)
+
+
+def batched(sized: Iterable[tuple[T, int]], limit: float) -> Iterator[list[T]]:
+    """Splits entries, which come with their sizes, into writes. Only a single entry can exceed the limit."""
+    batch: list[T] = []
+    total = 0
+    for entry, size in sized:
+        if batch and (total + size > limit or len(batch) == MAX_ENTRIES):
+            yield batch
+            batch = []
+            total = 0
+        batch.append(entry)
+        total += size
+    yield batch
 
 
 def is_too_large(error: InvalidRequest) -> bool:

@@ -247,7 +247,7 @@ def test_a_decision_supersedes_a_dead_job_that_has_asked_for_it(node, monkeypatc
         await shop.approve_all()
         assert shop.mails == 1
 
-    monkeypatch.setattr("raftd._async.reply.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
     with_node(node, test)
 
 

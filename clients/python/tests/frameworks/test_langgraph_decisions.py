@@ -138,7 +138,7 @@ async def test_a_rerun_does_not_resume_the_withdrawn_run_of_a_subgraph(node, sav
 @pytest.mark.parametrize(("place", "dies_at"), [*((each, "end") for each in PLACES), ("memory", "call")])
 @in_loop
 async def test_a_rerun_without_the_call_stack_is_right_or_names_the_versions(node, place, dies_at, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._internals._frames", list)
+    monkeypatch.setattr("raftd.langgraph._internals.call_stack", list)
     async with shop_at(node, place, BEFORE, []) as shop:
         await shop.ask("5")
         await shop.ask("7", dies_at=dies_at)

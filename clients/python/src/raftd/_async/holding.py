@@ -5,23 +5,21 @@ import logging
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
 from contextlib import asynccontextmanager, closing, contextmanager, suppress
 from os import getpid
-from typing import Any
-
-import anyio
+from typing import Any, TypeVar
 
 from .. import _leases as leases
 from .._errors import LeaseLost, RaftdError, Unavailable
-from .._lease import Lease
+from .._lease import LONGEST_SLEEP_SECONDS, Lease
 from .._leases import Terms
 from .._messages import Call
 from .._sync.transport import Transport
 from .._waits import Asking
+from .cancellation import shielded
 from .transport import AsyncTransport
 
-LONGEST_SLEEP_SECONDS = 1.0
-"""A machine that has slept does not say so: the time is looked at so often."""
+T = TypeVar("T")
 
-_endings: set[asyncio.Task[None]] = set()
+_endings: set[asyncio.Task[Any]] = set()
 """An event loop keeps no task alive."""
 
 
@@ -100,19 +98,18 @@ async def _release_abandoned(transport: AsyncTransport, release: Call[None]) -> 
         await transport.call(release)
 
 
-def in_background(ending: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+def in_background(ending: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     task = asyncio.create_task(ending)
     _endings.add(task)
     task.add_done_callback(_endings.discard)
     return task
 
 
-async def despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
+async def despite_cancellation(ending: Coroutine[Any, Any, T]) -> T:
     """Raises a cancellation only after `ending`, since the caller may close the client or the event loop next."""
     task = in_background(ending)
     cancellation = None
-    # Within a cancelled scope of anyio, as in Starlette, every wait would be cancelled again.
-    with anyio.CancelScope(shield=True):
+    with shielded():
         while not task.done():
             try:
                 await asyncio.wait([task])
@@ -120,7 +117,7 @@ async def despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
                 cancellation = error
     if cancellation is not None:
         raise cancellation from (None if task.cancelled() else task.exception())
-    task.result()
+    return task.result()
 
 
 async def _keep(

@@ -1,8 +1,7 @@
 """One reply of a conversation: its start, its job, its readers and its end."""
 
-from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
-from dataclasses import replace
 from functools import partial
 from math import inf
 from types import MappingProxyType, TracebackType
@@ -14,19 +13,20 @@ from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
-from .._pending import stored_size
+from .._leases import Terms, this_process
+from .._operations.reply_log import ReplyLog
 from .._replies import ReplyInfo
 from .._reply_formats import AISDKFormat, EventSourceFormat
-from .._session_writes import Message, Write, encoded, messages_of
+from .._session_writes import Message, Write, messages_of
 from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
-from .reply_log import ReplyLog
 from .tasks import CallOrder, let_others_run, running_if_cancellable
+from .transport import AsyncTransport
 from .watch import AsyncWatch
-from .writer import AsyncWriter
+from .writer import AsyncWriter, writing
 
-ENDING_SECONDS = 5.0
+BATCH_INTERVAL_SECONDS = 0.05
 
 
 class AsyncReply:
@@ -44,16 +44,17 @@ class AsyncReply:
     AI_SDK_HEADERS: ClassVar[Mapping[str, str]] = MappingProxyType({**HEADERS, "x-vercel-ai-ui-message-stream": "v1"})
     """For the response that carries `events(format="ai-sdk")`."""
 
-    def __init__(self, log: ReplyLog, lease_ttl: float, wait: float):
+    def __init__(self, transport: AsyncTransport, log: ReplyLog, lease_ttl: float, wait: float):
         check(writer_lease_ttl=lease_ttl, wait=wait)
+        self._transport = transport
         self._log = log
         self._lease_ttl = lease_ttl
         self._wait = wait
         self._job: AbstractAsyncContextManager[None] | None = None
         self._open_writer: AsyncWriter | None = None
         self._fenced: list[tuple[str, int]] = []
-        self._run: Literal["begun", "finished"] | None = None
-        self._before_completion: list[Callable[[], Any]] = []
+        self._runs: list[Any] = []
+        """The runs of an agent framework in this job."""
         self._order = CallOrder()
         self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
@@ -95,30 +96,17 @@ class AsyncReply:
         state = replies.initial_state(keep_partial, timeout, log_ttl)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        if framework := self._log.framework:
-            if truncate is not None or question.set or question.unset or if_revision is not None or if_exists:
-                raise ValueError(
-                    f"reply {self.name}: the framework writes the conversation, so start() cannot edit or check it. "
-                    "Omit truncate, set, unset, if_revision and if_exists."
-                )
-            if ttl is not UNSET and ttl is not None and not ttl >= 1:
-                raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
-            question.append = [framework.entry(self.id, each) for each in question.append]
-            if (size := max(map(stored_size, encoded(question.append)), default=0)) > pieces.UNCHECKED_BYTES:
-                await self._log.chat.check_size(pieces.entry_of(" " * size))
-        await self._log.start(question, state, log_ttl, if_revision, if_exists)
+        await self._transport.run(self._log.ask(question, state, log_ttl, if_revision, if_exists))
 
     async def stop(self, reason: str | None = None) -> bool:
         """Stops the reply, even if its job is dead or has not begun. Afterwards the job can store nothing, and its
         leases are released. Returns False if the reply has ended in another way."""
         check(reason=reason)
-        return (await self._log.end("stopped", reason)).status == "stopped"
+        return (await self._transport.run(self._log.end("stopped", reason))).status == "stopped"
 
     async def read(self) -> ReplyInfo:
         """Returns the status, and the text that is durable."""
-        outcome = await self._log.review(await self._log.log.info())
-        contents = await self._log.log.read()
-        return ReplyInfo("gone") if contents is None else replace(outcome, text=replies.text_of(contents.entries))
+        return await self._transport.run(self._log.read())
 
     def events(
         self,
@@ -143,14 +131,8 @@ class AsyncReply:
         if not duration > 0:
             raise ValueError(f"duration must be more than 0, not {duration}")
         if format == "ai-sdk":
-            return ReplyEvents(self._log, None, duration, AISDKFormat(self.id)).events()
-        return ReplyEvents(self._log, last_event_id, duration, EventSourceFormat()).events()
-
-    async def _ends_soon(self) -> bool:
-        """A decision may arrive before the end of the reply that has asked for it."""
-        async for _ in self.events(duration=ENDING_SECONDS):
-            pass
-        return replies.outcome_of(await self._log.log.info()).status != "open"
+            return ReplyEvents(self._transport, self._log, None, duration, AISDKFormat(self.id)).events()
+        return ReplyEvents(self._transport, self._log, last_event_id, duration, EventSourceFormat()).events()
 
     # The job
 
@@ -191,7 +173,7 @@ class AsyncReply:
         entry = pieces.entry_of(data)
         async with self._order:
             if len(entry) > self._checked_bytes:
-                await self._log.log.check_size(entry)
+                await self._transport.run(self._log.log.check_size(entry))
                 self._checked_bytes = len(entry)
         await writer._write_entry(entry)
 
@@ -204,21 +186,6 @@ class AsyncReply:
         self._fenced.append((lease.name, lease.token))
         await self._writer._set({"leases": list(self._fenced)})
 
-    @asynccontextmanager
-    async def _framework_run(self, position: Any, lease: Lease | None) -> AsyncIterator[dict[str, Any]]:
-        """For adapters: fences the lease, records the first attempt's `position`, and yields the earlier state."""
-        if self._run == "finished":
-            raise RuntimeError(f"reply {self.name}: it has had its run. Start another reply for the next one.")
-        if self._run == "begun":
-            await self._writer.truncate()
-        self._run = "begun"
-        info = await self._log.log.info()
-        state = (info and info.state) or {}
-        self._fenced += [] if lease is None else [(lease.name, lease.token)]
-        await self._writer._set({"mark": state.get("mark", position), "leases": list(self._fenced)})
-        yield state
-        self._run = "finished"
-
     @property
     def _writer(self) -> AsyncWriter:
         if self._open_writer is None:
@@ -227,26 +194,23 @@ class AsyncReply:
 
     @asynccontextmanager
     async def _running(self) -> AsyncIterator[None]:
-        reply = self._log
-        info = await reply.log.info()
-        if info is None or info.closed or not await reply.is_current():
-            outcome = await reply.settle(await reply.log.info())
-            raise replies.ended(self.name, ReplyInfo("gone") if outcome.status == "open" else outcome)
-        writing = reply.log.take_over(info.ttl, self._lease_ttl, self._wait)
+        info = await self._transport.run(self._log.check_open())
+        terms = Terms(self.name, this_process(), self._lease_ttl, "", self._wait)
+        job = writing(self._transport, terms, info.ttl, take_over=True, if_exists=True, interval=BATCH_INTERVAL_SECONDS)
         has_begun = False
         try:
-            async with writing as writer, self._generating(writer):
+            async with job as writer, self._generating(writer):
                 has_begun = True
                 yield
         except Exception as error:
             outcome = ReplyInfo("open")
             # RuntimeError: the client is closed.
             with suppress(RaftdError, RuntimeError):
-                outcome = await reply.settle(await reply.log.info())
+                outcome = await self._transport.run(self._log.outcome())
             if outcome.status == "open" or (has_begun and outcome.status == "failed"):
                 raise
             raise replies.ended(self.name, outcome) from error
-        if (outcome := await reply.settle(await reply.log.info())).status != "complete":
+        if (outcome := await self._transport.run(self._log.outcome())).status != "complete":
             raise replies.ended(self.name, outcome)
 
     @asynccontextmanager
@@ -255,8 +219,7 @@ class AsyncReply:
             await writer.truncate()
         self._open_writer = writer
         self._fenced = []
-        self._run = None
-        self._before_completion = []
+        self._runs = []
         self._order = CallOrder()
         self.message = None
         try:
@@ -267,8 +230,8 @@ class AsyncReply:
                     # Other tasks may still be in `write`.
                     async with self._order:
                         await let_others_run()
-                    for callback in self._before_completion:
-                        await callback()
+                    for run in self._runs:
+                        await run.before_completion()
             writer.check()
             if self.message is not None:
                 await writer.write(Message(self.message, replies.MESSAGE_ID))
@@ -279,7 +242,7 @@ class AsyncReply:
             with suppress(RaftdError, RuntimeError):
                 await writer.flush()
             with suppress(RaftdError, RuntimeError):
-                await self._log.stop("failed", replies.public_reason(error), lease=self.lease)
+                await self._transport.run(self._log.stop("failed", replies.public_reason(error), lease=self.lease))
             raise
         finally:
             self._open_writer = None
@@ -288,7 +251,7 @@ class AsyncReply:
     async def _watch(self, writer: AsyncWriter) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""
         since_binding = changes.of_session(self.name, writer._binding.revision + 1, None)
-        watch = AsyncWatch(self._log.chat.transport, since_binding)
+        watch = AsyncWatch(self._transport, since_binding)
         try:
             with suppress(RaftdError, RuntimeError):
                 async for _ in watch:

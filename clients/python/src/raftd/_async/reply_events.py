@@ -1,35 +1,40 @@
 """A reply as server-sent events for a browser."""
 
 from collections.abc import AsyncGenerator
+from math import inf
 
 from .. import _replies as replies
-from .._errors import Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable
-from .._following import FollowedEntry
+from .._errors import InvalidRequest, LogReset, NotFound, Stopped, Unavailable
+from .._following import FollowedEntry, Following
+from .._operations.reply_log import ABANDONED, ReplyLog
 from .._replies import ReplyInfo
 from .._reply_formats import KEEPALIVE, AISDKFormat, EventSourceFormat
-from .._sessions import SessionInfo
 from .follower import AsyncFollower
-from .reply_log import ReplyLog
 from .tasks import time_limit
+from .transport import AsyncTransport
 
 KEEPALIVE_SECONDS = 5.0
 SHORTEST_PAUSE_SECONDS = 0.1
-ABANDONED = ReplyInfo("failed", replies.OVERDUE)
-"""The end for a reader that may not close the log."""
 
 
 class ReplyEvents:
     """One response."""
 
-    def __init__(self, reply: ReplyLog, after: str | None, duration: float, format: EventSourceFormat | AISDKFormat):
+    def __init__(
+        self,
+        transport: AsyncTransport,
+        reply: ReplyLog,
+        after: str | None,
+        duration: float,
+        format: EventSourceFormat | AISDKFormat,
+    ):
+        self._transport = transport
         self._reply = reply
         self._after = after or None
         self._duration = duration
         self._format = format
-        self._clock = reply.chat.transport.cluster.clock
+        self._clock = transport.cluster.clock
         self._pause = KEEPALIVE_SECONDS
-        self._unattended: tuple[int | None, float] = (None, 0.0)
-        """The last revision at which the log had no job, and when it was first seen so."""
 
     async def events(self) -> AsyncGenerator[str, None]:
         yield self._format.opening
@@ -70,9 +75,10 @@ class ReplyEvents:
 
     def _follow(self) -> AsyncFollower:
         try:
-            return self._reply.log.follow(self._after)
+            following = Following(self._reply.log.name, self._after, inf, self._transport.cluster.longest_wait)
         except ValueError as error:
             raise LogReset(str(error)) from None
+        return AsyncFollower(self._transport, following)
 
     async def _receive(self, follower: AsyncFollower, deadline: float | None) -> list[FollowedEntry] | None:
         """Empty after a pause, and None at the end of the log."""
@@ -92,22 +98,7 @@ class ReplyEvents:
         return []
 
     async def _review(self) -> ReplyInfo:
-        info = await self._reply.log.info()
-        waited = self._waited(info)
-        try:
-            return await self._reply.review(info, waited)
-        except Forbidden:
-            # A token that can only read leaves the writes to others.
-            if info and replies.is_unattended(info):
-                return ABANDONED
-            return replies.outcome_of(info)
-
-    def _waited(self, info: SessionInfo | None) -> float:
-        if info is None:
-            return 0.0
-        self._pause = min(KEEPALIVE_SECONDS, replies.timeout_of(info))
-        if not replies.is_unattended(info):
-            return 0.0
-        if self._unattended[0] != info.revision:
-            self._unattended = (info.revision, self._clock())
-        return self._clock() - self._unattended[1]
+        info = await self._transport.run(self._reply.log.info())
+        if info is not None:
+            self._pause = min(KEEPALIVE_SECONDS, replies.timeout_of(info))
+        return await self._transport.run(self._reply.poll(info))

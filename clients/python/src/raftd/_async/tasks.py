@@ -34,16 +34,12 @@ class Interrupter:
 
     @asynccontextmanager
     async def scope(self) -> AsyncIterator[None]:
-        scope = asyncio.timeout(None)
-        try:
-            async with scope:
-                self._scopes.add(scope)
+        async with time_limit(None) as scope:
+            self._scopes.add(scope)
+            try:
                 yield
-        except TimeoutError:
-            if not scope.expired():
-                raise
-        finally:
-            self._scopes.discard(scope)
+            finally:
+                self._scopes.discard(scope)
 
     def interrupt(self) -> None:
         while self._scopes:
@@ -61,29 +57,25 @@ async def let_others_run() -> None:
 @asynccontextmanager
 async def running(work: Callable[[], Coroutine[Any, Any, None]], name: str) -> AsyncIterator[None]:
     """Runs `work` during the block, and cancels it at the end."""
-
-    async def join() -> None:
-        await asyncio.wait([task])
-
     task = in_background(work())
     task.set_name(name)
     try:
         yield
     finally:
         if task.cancel():
-            await despite_cancellation(join())
+            await despite_cancellation(asyncio.wait([task]))
 
 
 running_if_cancellable = running
 
 
 @asynccontextmanager
-async def time_limit(seconds: float | None) -> AsyncIterator[None]:
+async def time_limit(seconds: float | None) -> AsyncIterator[asyncio.Timeout]:
     """Cancels the block after so many seconds. The task continues after it."""
     scope = asyncio.timeout(seconds)
     try:
         async with scope:
-            yield
+            yield scope
     except TimeoutError:
         if not scope.expired():
             raise

@@ -13,9 +13,12 @@ from .._errors import RaftdError
 from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
 from .._network import NetworkError
+from .._operations.steps import Cleanup, Fenced, Step, Steps
 from .._queues import Lane
 from .._waits import Asking
 from .._wire import endpoint_of
+from .blocking import run_blocking
+from .cancellation import shielded
 from .pools import Pools, Ticket
 
 T = TypeVar("T")
@@ -91,6 +94,35 @@ class AsyncTransport:
                 yield item
             following = page.next
             number += 1
+
+    async def run(self, steps: Steps[T]) -> T:
+        """Executes an operation, which also gets a cancellation."""
+        try:
+            step = next(steps)
+            while True:
+                try:
+                    outcome = await self.execute(step)
+                except BaseException as error:
+                    step = steps.throw(error)
+                else:
+                    step = steps.send(outcome)
+        except StopIteration as end:
+            result: T = end.value
+            return result
+
+    async def execute(self, step: Step) -> object:
+        if isinstance(step, Call):
+            return await self.call(step)
+        if isinstance(step, Fenced):
+            return await self.call(step.call, step.lease)
+        if isinstance(step, Wait):
+            await asyncio.sleep(step.seconds)
+        elif isinstance(step, Cleanup):
+            with shielded():
+                await self.call(step.call)
+        else:
+            await run_blocking(step)
+        return None
 
     async def carry_out(self, attempts: Attempts[T], send: Callable[[Send], Awaitable[Reply]] | None = None) -> T:
         """Does what `attempts` says until it has a result. `send` takes the place of the method with this name."""

@@ -7,11 +7,10 @@ from .. import _batches as batches
 from .._attempts import Reply, Send
 from .._changes import READINESS, Changes, of_session
 from .._deadlines import Deadline
-from .._events import E, SessionAppend, SessionExtend
+from .._events import E, SessionExtend
 from .._messages import Answer
 from .._queues import Lane
 from .._session_views import page_of
-from .._sessions import RECORDS
 from .streams import Stream
 from .transport import AsyncTransport
 
@@ -46,11 +45,8 @@ class AsyncWatch(Generic[E]):
 
     async def __anext__(self) -> E:
         events = self._changes.events
-        while not events or _is_record(events[0]):
-            if events:
-                events.popleft()
-            else:
-                await self._receive()
+        while not events:
+            await self._receive()
         if self._expands and isinstance(batch := events[0], SessionExtend):
             # The batch stays queued until its page is read, so a failure or a cancellation loses nothing.
             expanded = await self._expanded(batch)
@@ -85,7 +81,3 @@ class AsyncWatch(Generic[E]):
         if not isinstance(readiness, Answer) or readiness.status != 200:
             return readiness
         return await self._stream.open(replace(step, timeout=deadline.remaining()))
-
-
-def _is_record(event: object) -> bool:
-    return isinstance(event, SessionAppend | SessionExtend) and event.session.endswith(RECORDS)

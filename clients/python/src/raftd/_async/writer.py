@@ -10,8 +10,8 @@ from .._backlog import Backlog, Batch
 from .._errors import LogClosed, RaftdError
 from .._lease import Lease
 from .._leases import Terms
+from .._operations.binding import Binding
 from .._session_writes import Write, closure, encoded, message_of
-from .binding import Binding
 from .cancellation import shielded
 from .holding import holding
 from .tasks import Interrupter, Monitor, let_others_run, running
@@ -24,11 +24,12 @@ class AsyncWriter:
     After a batch has failed, every method and leaving the block raise its error, so a log with a gap is never closed:
     Stopped if another caller closed the log, SessionChanged if it was deleted, LeaseLost, or any error of a write."""
 
-    def __init__(self, binding: Binding, interval: float, idle_interval: float, clock: Callable[[], float]):
+    def __init__(self, transport: AsyncTransport, binding: Binding, interval: float, idle_interval: float):
+        self._transport = transport
         self._binding = binding
         self._interval = interval
         self._idle_interval = idle_interval
-        self._clock = clock
+        self._clock = transport.cluster.clock
         self._interrupter = Interrupter()
         self._unfinished: object = None
         """The source of the last `write_all`, if that failed."""
@@ -163,11 +164,11 @@ class AsyncWriter:
             while (batch := await self._next_batch(due)) is not None:
                 if batch.entries:
                     due = self._clock() + self._interval
-                    await self._binding.append(batch.entries)
+                    await self._transport.run(self._binding.append(batch.entries))
                 elif batch.change is not None:
-                    await self._binding.change(batch.change)
+                    await self._transport.run(self._binding.change(batch.change))
                 else:
-                    await self._binding.renew()
+                    await self._transport.run(self._binding.renew())
                 with self._monitor:
                     self._backlog.acknowledge(batch)
                     self._next_index = self._binding.next_index + self._backlog.entry_count
@@ -199,9 +200,9 @@ async def writing(
 ) -> AsyncIterator[AsyncWriter]:
     """The log has the name of the lease. Releasing the lease fences a batch that is still in flight."""
     async with holding(transport, terms, None) as lease:
-        binding = Binding(transport, terms.lease, lease)
-        await binding.bind(ttl, take_over, if_exists)
-        writer = AsyncWriter(binding, interval, min(terms.ttl, ttl or inf) / 3, transport.cluster.clock)
+        binding = Binding(transport.cluster, terms.lease, lease)
+        await transport.run(binding.bind(ttl, take_over, if_exists))
+        writer = AsyncWriter(transport, binding, interval, min(terms.ttl, ttl or inf) / 3)
         async with running(writer._send_all, binding.subject):
             try:
                 yield writer

@@ -5,11 +5,12 @@ from contextlib import suppress
 from typing import Any
 
 from .. import _session_writes as writes
-from .._async import logs, staging
 from .._async.transport import AsyncTransport
 from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
 from .._messages import Call, named, new_key
+from .._operations.log import Log
+from .._operations.steps import Retries, Steps, fenced
 from .._session_views import KnownIds, View
 from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
@@ -37,6 +38,7 @@ class Conversation:
     ):
         self.name = name
         self._transport = transport
+        self._log = Log(transport.cluster, name)
         self._history = History(transport, name)
         self._ttl: float | Unset = UNSET if ttl is None else ttl
         self._lease = lease
@@ -60,7 +62,7 @@ class Conversation:
         if last is None:
             view = await self._history.load()
         else:
-            view = await logs.read(self._transport, self.name, "index,id,data", last)
+            view = await self._transport.run(self._log.view("index,id,data", last))
         if view is None and self.exists and self._is_held:
             raise writes.changed(f"read session {self.name}", None)
         has_vanished = view is None and (self.exists or self._has_vanished)
@@ -72,7 +74,7 @@ class Conversation:
 
     async def check_not_vanished(self) -> None:
         """Raises SessionChanged if the log was seen and is gone."""
-        if self.exists and await logs.read(self._transport, self.name, "index", last=0) is None:
+        if self.exists and await self._transport.run(self._log.view("index", last=0)) is None:
             raise writes.changed(self._subject, None)
 
     async def write(
@@ -88,14 +90,16 @@ class Conversation:
 
         Without `if_revision`, a held conversation raises SessionChanged if someone else has changed its entries."""
         write = Write(None, messages_of("append", append), set or {}, unset, self._ttl, keys)
-        return await self._apply(write, self._head if self._is_held and if_revision is None else None, if_revision)
+        head = self._head if self._is_held and if_revision is None else None
+        return await self._transport.run(self._apply(write, head, if_revision))
 
     async def replace(
         self, entries: Sequence[Any], checkpoint: Checkpoint, start: int = 0, head: Head | None = None
     ) -> None:
         """Replaces the entries from index `start` on, atomically, and keeps the state and the TTL."""
         write = Write(start, messages_of("items", entries), ttl=self._ttl)
-        await self._apply(write, head or (self._head if self._is_held else None), None, checkpoint)
+        head = head or (self._head if self._is_held else None)
+        await self._transport.run(self._apply(write, head, None, checkpoint))
 
     async def compact(self, entries: Sequence[Any], checkpoint: Checkpoint, basis: Head | None = None) -> None:
         """Replaces all entries, unless the log has changed or vanished since `basis`, or else since it was seen."""
@@ -120,14 +124,14 @@ class Conversation:
         """Like `AsyncSession.append_new`. `complete` adds the state to the write of the new messages. A log that was
         truncated or recreated since it was seen counts as gone."""
         known = self._known
-        retries = logs.Retries(self._transport, self._subject)
+        retries = Retries(self._log.cluster, self._subject)
         while True:
             write = await complete(known, Write(append=known.unknown(messages), ttl=self._ttl))
             try:
-                result = await staging.write(self._transport, self.name, write, self._lease(), known.revision)
+                result = await self._transport.run(self._log.write(write, known.revision, self._lease()))
             except SessionChanged:
-                await retries.pause()
-                present = await logs.catch_up(self._transport, self.name, known)
+                await self._transport.execute(retries.pause())
+                present = await self._transport.run(self._log.catch_up(known))
                 if self._known.epoch not in (0, present.epoch):
                     raise writes.changed(self._subject, present.revision or None) from None
                 known = present
@@ -141,9 +145,9 @@ class Conversation:
         with suppress(SessionChanged):
             await self._transport.call(writes.size_probe(self.name, write.body), self._lease())
 
-    async def pop(self, check: Callable[[Entry], Awaitable[None]]) -> Entry | None:
+    async def pop(self, check: Callable[[Entry], None]) -> Entry | None:
         self._head = None
-        popped = await logs.pop(self._transport, self.name, self._lease(), check)
+        popped = await self._transport.run(self._log.pop(self._lease(), check))
         if popped is None:
             return None
         self._unsettled = None
@@ -155,7 +159,7 @@ class Conversation:
         existed = await self._transport.call(writes.delete(self.name, None), self._lease())
         self._history.forget()
         self.forget()
-        await logs.delete_attached(self._transport, self.name)
+        await self._transport.run(self._log.delete_attached())
         return existed
 
     def forget(self) -> None:
@@ -164,31 +168,31 @@ class Conversation:
         self._known = KnownIds()
         self._unsettled = None
 
-    async def _apply(
+    def _apply(
         self, write: Write, head: Head | None, revision: int | None, checkpoint: Checkpoint = lambda: None
-    ) -> WriteResult:
+    ) -> Steps[WriteResult]:
         """Raises SessionChanged unless the log has the entries that it had at `head`, or is at `revision`."""
         if self._unsettled is not None and self._unsettled[0] == write.body:
             with suppress(SessionChanged, StaleStage, InvalidRequest):
-                return await self._send(write, self._unsettled[1])
+                return (yield from self._send(write, self._unsettled[1]))
 
-        async def commit(body: bytes) -> WriteResult:
+        def commit(body: bytes) -> Steps[WriteResult]:
             expected = head[0] if head else revision
-            retries = logs.Retries(self._transport, self._subject)
+            retries = Retries(self._log.cluster, self._subject)
             while True:
                 call = writes.write(self.name, body, expected, self.exists)
                 try:
-                    return await self._send(write, named(call, new_key()))
+                    return (yield from self._send(write, named(call, new_key())))
                 except SessionChanged:
-                    if head is None or (expected := await self._revision_at(*head[1:])) is None:
+                    if head is None or (expected := (yield from self._revision_at(*head[1:]))) is None:
                         raise
-                await retries.pause()
+                yield retries.pause()
 
-        return await staging.write_with(commit, self._transport, self.name, write, self._lease(), revision, checkpoint)
+        return (yield from self._log.write_with(commit, write, self._lease(), revision, checkpoint))
 
-    async def _revision_at(self, epoch: int, next_index: int) -> int | None:
+    def _revision_at(self, epoch: int, next_index: int) -> Steps[int | None]:
         """The log's revision, if it still ends there. A change of the state alone, such as a title, is no conflict."""
-        view = await logs.read(self._transport, self.name, "index", last=0)
+        view = yield from self._log.view("index", last=0)
         return view.revision if view and (view.epoch, view.next_index) == (epoch, next_index) else None
 
     def _saw(self, head: View | WriteResult | None) -> None:
@@ -198,10 +202,10 @@ class Conversation:
         if isinstance(head, WriteResult):
             self._on_written(self.name)
 
-    async def _send(self, write: Write, call: Call[WriteResult]) -> WriteResult:
+    def _send(self, write: Write, call: Call[WriteResult]) -> Steps[WriteResult]:
         is_retry = self._unsettled is not None and call is self._unsettled[1]
         try:
-            result = await self._transport.call(call, self._lease())
+            result = yield from fenced(call, self._lease())
         except BaseException as error:
             is_unknown = not isinstance(error, RaftdError) or error.outcome_unknown
             if is_unknown or (is_retry and isinstance(error, Unavailable)):

@@ -1,10 +1,12 @@
 """Keeps a wrapper that transforms entries from handing out a way around itself through its `__getattr__`."""
 
-import sys
 from collections.abc import Iterator
 from inspect import CO_COROUTINE, getattr_static
-from types import CodeType, FrameType
+from itertools import islice
+from types import CodeType
 from typing import TYPE_CHECKING, Any
+
+from .._frameworks import call_stack
 
 BYPASSING = frozenset({"exclusive", "replace_items", "_get_compaction_snapshot"})
 """The methods outside a framework's protocol that read or write entries, or return an object that does."""
@@ -25,7 +27,7 @@ class GuardedAdapter:
         def __getattribute__(self, name: str) -> Any:
             value = super().__getattribute__(name)
             if name in BYPASSING:
-                for wrapper, lookup in _wrappers(sys._getframe(1)):
+                for wrapper, lookup in _wrappers():
                     if wrapper is not self and (name.startswith("_") or _intercepts_writes(wrapper, lookup, self)):
                         raise AttributeError(
                             f"{name}() of {type(self).__name__} would bypass {type(wrapper).__name__}, which wraps it. "
@@ -35,11 +37,10 @@ class GuardedAdapter:
             return value
 
 
-def _wrappers(frame: FrameType | None) -> Iterator[tuple[object, CodeType]]:
+def _wrappers() -> Iterator[tuple[object, CodeType]]:
     """The objects that are forwarding the lookup, each with the code that does it."""
-    for _ in range(MAX_FRAMES):
-        if frame is None:
-            return
+    # The first two frames are those of this module.
+    for frame in islice(call_stack(), 2, 2 + MAX_FRAMES):
         code = frame.f_code
         may_be_hook = code.co_name in HOOKS or (code.co_argcount <= 2 and not code.co_flags & CO_COROUTINE)
         if code.co_argcount and may_be_hook:
@@ -47,7 +48,6 @@ def _wrappers(frame: FrameType | None) -> Iterator[tuple[object, CodeType]]:
             hooks = [getattr(getattr(type(wrapper), hook, None), "__code__", None) for hook in HOOKS]
             if code.co_name in HOOKS or code in hooks:
                 yield wrapper, code
-        frame = frame.f_back
 
 
 def _intercepts_writes(wrapper: object, lookup: CodeType, adapter: GuardedAdapter) -> bool:

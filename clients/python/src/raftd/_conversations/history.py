@@ -13,9 +13,9 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from .. import _session_views as views
-from .._async import logs
 from .._async.transport import AsyncTransport
 from .._cache import Cache
+from .._operations.log import Log
 from .._session_views import PAGE_ENTRIES, View
 
 FIELDS = "index,id,data,timestamp"
@@ -43,7 +43,7 @@ class History:
     async def load(self) -> View | None:
         if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached)):
             return view
-        view = await logs.read(self._transport, self._name, FIELDS)
+        view = await self._transport.run(Log(self._transport.cluster, self._name).view(FIELDS))
         rows = b"" if view is None or view.first_index is None else marshal.dumps(view.rows)
         if view is not None and len(rows) >= MIN_CACHED_BYTES:
             self._store(view, rows)

@@ -4,16 +4,16 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from functools import partial
 from typing import Any, Literal, get_args
 
-from .._async.log_handle import LogHandle
 from .._async.reply import AsyncReply
 from .._lease import Lease
+from .._operations.log import Log
 from .._pending import DELIVERY, Pending, unstored_text
 from .._pieces import RUN
 from .._replies import text_of
 from .._session_writes import Message, Write
+from .._sessions import Entry
 from .output import MAX_PIECE_CHARACTERS, Activity, Item, Output
 
 ShowResult = Literal["if_empty", "always", "never"]
@@ -32,12 +32,16 @@ class Run:
         """The conversation's position before the first attempt."""
         self.notes: dict[str, Any] = dict(state.get("notes", {}))
         self.writer = reply._writer
+        self.has_finished = False
         self._reply = reply
+        self._transport = reply._transport
         self._log = reply._log
         self._output = Output()
         self._writing = asyncio.Lock()
         self._written: set[int] = set()
         """The indexes of the output's entries. The job and its tools may write others."""
+        self._if_empty: list[Item] = []
+        """The output if the job ends without text."""
         self._pending: list[Pending] = []
         self._is_delivering = False
 
@@ -48,7 +52,7 @@ class Run:
 
     async def note_of(self, reply: str, name: str) -> Any:
         """Of another reply of the conversation. None once that has expired."""
-        info = await LogHandle(self._log.chat.transport, f"{self._log.chat.name}/{reply}").info()
+        info = await self._transport.run(Log(self._transport.cluster, f"{self._log.chat.name}/{reply}").info())
         return ((info and info.state) or {}).get("notes", {}).get(name)
 
     # Input
@@ -65,7 +69,7 @@ class Run:
         or None if the application has removed the turn to which that text belongs."""
         if self._log.framework is None:
             return []
-        contents = await self._log.chat.read(empty_if_absent=True)
+        contents = await self._transport.run(self._log.chat.read())
         messages = [Pending(**entry.data) for entry in contents.entries]
         count = 0
         if delivery := contents.state.get(DELIVERY):
@@ -87,7 +91,7 @@ class Run:
         if self._pending:
             # A write of its own, since a question may fill one.
             delivery = {"position": position, "count": len(messages)}
-            await self._log.write_if_current(Write(set={DELIVERY: delivery}), self.writer.lease)
+            await self._transport.run(self._log.write_if_current(Write(set={DELIVERY: delivery}), self.writer.lease))
             self._is_delivering = True
 
     async def confirm_delivery(self) -> None:
@@ -98,7 +102,7 @@ class Run:
     async def _store_pending(self, messages: Sequence[Pending]) -> None:
         """Others append only after they have released the job's lease, so this loses none of their messages."""
         write = Write(0, [Message(vars(each)) for each in messages], unset=[DELIVERY])
-        await self._log.write_if_current(write, self.writer.lease)
+        await self._transport.run(self._log.write_if_current(write, self.writer.lease))
         self._pending = list(messages)
         self._is_delivering = False
 
@@ -132,12 +136,15 @@ class Run:
         await self.reconcile([*items, *result] if self.show_result == "always" else items)
         if self.show_result == "if_empty" and any(result):
             # The job may still write its own version of the result.
-            self._reply._before_completion.append(partial(self._show_if_empty, [*items, *result]))
+            self._if_empty = [*items, *result]
 
-    async def _show_if_empty(self, items: list[Item]) -> None:
+    async def before_completion(self) -> None:
+        if self._if_empty and not text_of(await self._stored()).strip():
+            await self.reconcile(self._if_empty)
+
+    async def _stored(self) -> list[Entry]:
         await self.writer.flush()
-        if not text_of((await self._log.log.read(empty_if_absent=True)).entries).strip():
-            await self.reconcile(items)
+        return (await self._transport.run(self._log.log.read())).entries
 
     async def _write(self) -> None:
         async with self._writing:
@@ -161,8 +168,7 @@ class Run:
     async def _remove_output(self) -> None:
         first, others = min(self._written), []
         if len(self._written) < self.writer.next_index - first:
-            await self.writer.flush()
-            entries = (await self._log.log.read(empty_if_absent=True)).entries
+            entries = await self._stored()
             others = [each.data for each in entries if each.index > first and each.index not in self._written]
         await self.writer.truncate(first)
         self._written.clear()
@@ -177,7 +183,16 @@ async def framework_run(
     """Makes a stop release the lease. `position` is a JSON value that says where the conversation ends."""
     if show_result not in get_args(ShowResult):
         raise ValueError(f'show_result must be "if_empty", "always" or "never", not {show_result!r}')
-    async with reply._framework_run(position, lease) as state:
-        run = Run(reply, state, position, show_result)
-        yield run
-        await run.confirm_delivery()
+    if any(each.has_finished for each in reply._runs):
+        raise RuntimeError(f"reply {reply.name}: it has had its run. Start another reply for the next one.")
+    if reply._runs:
+        await reply._writer.truncate()
+    info = await reply._transport.run(reply._log.log.info())
+    run = Run(reply, (info and info.state) or {}, position, show_result)
+    reply._runs.append(run)
+    if lease is not None:
+        reply._fenced.append((lease.name, lease.token))
+    await run.writer._set({"mark": run.start, "leases": list(reply._fenced)})
+    yield run
+    await run.confirm_delivery()
+    run.has_finished = True

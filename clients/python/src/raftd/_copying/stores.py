@@ -67,10 +67,4 @@ async def call(store: Any, method: str, *arguments: Any) -> Any:
 
 async def in_thread(work: Callable[[], Any]) -> Any:
     """A cancellation waits for the thread, since the caller may close the store next."""
-    results = []
-
-    async def run() -> None:
-        results.append(await asyncio.to_thread(work))
-
-    await despite_cancellation(run())
-    return results[0]
+    return await despite_cancellation(asyncio.to_thread(work))

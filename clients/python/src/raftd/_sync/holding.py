@@ -7,13 +7,10 @@ from os import getpid
 
 from .. import _leases as leases
 from .._errors import RaftdError, Unavailable
-from .._lease import Lease
+from .._lease import LONGEST_SLEEP_SECONDS, Lease
 from .._leases import Terms
 from .._waits import Asking
 from .transport import Transport
-
-LONGEST_SLEEP_SECONDS = 1.0
-"""A machine that has slept does not say so: the time is looked at so often."""
 
 
 @contextmanager

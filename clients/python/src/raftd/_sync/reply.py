@@ -4,7 +4,6 @@
 
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
-from dataclasses import replace
 from functools import partial
 from math import inf
 from types import MappingProxyType, TracebackType
@@ -16,16 +15,20 @@ from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
+from .._leases import Terms, this_process
+from .._operations.reply_log import ReplyLog
 from .._replies import ReplyInfo
 from .._reply_formats import AISDKFormat, EventSourceFormat
 from .._session_writes import Message, Write, messages_of
 from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
-from .reply_log import ReplyLog
 from .tasks import CallOrder, let_others_run, running_if_cancellable
+from .transport import Transport
 from .watch import Watch
-from .writer import Writer
+from .writer import Writer, writing
+
+BATCH_INTERVAL_SECONDS = 0.05
 
 
 class Reply:
@@ -43,14 +46,17 @@ class Reply:
     AI_SDK_HEADERS: ClassVar[Mapping[str, str]] = MappingProxyType({**HEADERS, "x-vercel-ai-ui-message-stream": "v1"})
     """For the response that carries `events(format="ai-sdk")`."""
 
-    def __init__(self, log: ReplyLog, lease_ttl: float, wait: float):
+    def __init__(self, transport: Transport, log: ReplyLog, lease_ttl: float, wait: float):
         check(writer_lease_ttl=lease_ttl, wait=wait)
+        self._transport = transport
         self._log = log
         self._lease_ttl = lease_ttl
         self._wait = wait
         self._job: AbstractContextManager[None] | None = None
         self._open_writer: Writer | None = None
         self._fenced: list[tuple[str, int]] = []
+        self._runs: list[Any] = []
+        """The runs of an agent framework in this job."""
         self._order = CallOrder()
         self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
@@ -92,19 +98,17 @@ class Reply:
         state = replies.initial_state(keep_partial, timeout, log_ttl)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        self._log.start(question, state, log_ttl, if_revision, if_exists)
+        self._transport.run(self._log.ask(question, state, log_ttl, if_revision, if_exists))
 
     def stop(self, reason: str | None = None) -> bool:
         """Stops the reply, even if its job is dead or has not begun. Afterwards the job can store nothing, and its
         leases are released. Returns False if the reply has ended in another way."""
         check(reason=reason)
-        return (self._log.end("stopped", reason)).status == "stopped"
+        return (self._transport.run(self._log.end("stopped", reason))).status == "stopped"
 
     def read(self) -> ReplyInfo:
         """Returns the status, and the text that is durable."""
-        outcome = self._log.review(self._log.log.info())
-        contents = self._log.log.read()
-        return ReplyInfo("gone") if contents is None else replace(outcome, text=replies.text_of(contents.entries))
+        return self._transport.run(self._log.read())
 
     def events(
         self,
@@ -129,8 +133,8 @@ class Reply:
         if not duration > 0:
             raise ValueError(f"duration must be more than 0, not {duration}")
         if format == "ai-sdk":
-            return ReplyEvents(self._log, None, duration, AISDKFormat(self.id)).events()
-        return ReplyEvents(self._log, last_event_id, duration, EventSourceFormat()).events()
+            return ReplyEvents(self._transport, self._log, None, duration, AISDKFormat(self.id)).events()
+        return ReplyEvents(self._transport, self._log, last_event_id, duration, EventSourceFormat()).events()
 
     # The job
 
@@ -165,10 +169,13 @@ class Reply:
         Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
+        if (run := pieces.RUN.get()) and run.writer is writer:
+            run.store(data)
+            return
         entry = pieces.entry_of(data)
         with self._order:
             if len(entry) > self._checked_bytes:
-                self._log.log.check_size(entry)
+                self._transport.run(self._log.log.check_size(entry))
                 self._checked_bytes = len(entry)
         writer._write_entry(entry)
 
@@ -189,26 +196,23 @@ class Reply:
 
     @contextmanager
     def _running(self) -> Iterator[None]:
-        reply = self._log
-        info = reply.log.info()
-        if info is None or info.closed or not reply.is_current():
-            outcome = reply.settle(reply.log.info())
-            raise replies.ended(self.name, ReplyInfo("gone") if outcome.status == "open" else outcome)
-        writing = reply.log.take_over(info.ttl, self._lease_ttl, self._wait)
+        info = self._transport.run(self._log.check_open())
+        terms = Terms(self.name, this_process(), self._lease_ttl, "", self._wait)
+        job = writing(self._transport, terms, info.ttl, take_over=True, if_exists=True, interval=BATCH_INTERVAL_SECONDS)
         has_begun = False
         try:
-            with writing as writer, self._generating(writer):
+            with job as writer, self._generating(writer):
                 has_begun = True
                 yield
         except Exception as error:
             outcome = ReplyInfo("open")
             # RuntimeError: the client is closed.
             with suppress(RaftdError, RuntimeError):
-                outcome = reply.settle(reply.log.info())
+                outcome = self._transport.run(self._log.outcome())
             if outcome.status == "open" or (has_begun and outcome.status == "failed"):
                 raise
             raise replies.ended(self.name, outcome) from error
-        if (outcome := reply.settle(reply.log.info())).status != "complete":
+        if (outcome := self._transport.run(self._log.outcome())).status != "complete":
             raise replies.ended(self.name, outcome)
 
     @contextmanager
@@ -217,6 +221,7 @@ class Reply:
             writer.truncate()
         self._open_writer = writer
         self._fenced = []
+        self._runs = []
         self._order = CallOrder()
         self.message = None
         try:
@@ -227,6 +232,8 @@ class Reply:
                     # Other tasks may still be in `write`.
                     with self._order:
                         let_others_run()
+                    for run in self._runs:
+                        run.before_completion()
             writer.check()
             if self.message is not None:
                 writer.write(Message(self.message, replies.MESSAGE_ID))
@@ -237,7 +244,7 @@ class Reply:
             with suppress(RaftdError, RuntimeError):
                 writer.flush()
             with suppress(RaftdError, RuntimeError):
-                self._log.stop("failed", replies.public_reason(error), lease=self.lease)
+                self._transport.run(self._log.stop("failed", replies.public_reason(error), lease=self.lease))
             raise
         finally:
             self._open_writer = None
@@ -246,7 +253,7 @@ class Reply:
     def _watch(self, writer: Writer) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""
         since_binding = changes.of_session(self.name, writer._binding.revision + 1, None)
-        watch = Watch(self._log.chat.transport, since_binding)
+        watch = Watch(self._transport, since_binding)
         try:
             with suppress(RaftdError, RuntimeError):
                 for _ in watch:

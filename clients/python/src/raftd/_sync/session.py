@@ -16,13 +16,13 @@ from .._errors import SessionChanged
 from .._following import Following
 from .._lease import Claim
 from .._leases import Terms, this_process
+from .._operations.log import Log
+from .._operations.reply_log import ReplyLog, current_id
 from .._session_views import KnownIds, SessionContents
 from .._session_writes import Message, Write, WriteResult, closure, message_of, messages_of
-from .._sessions import UNSET, Closure, Entry, SessionInfo, Unset
+from .._sessions import UNSET, Entry, SessionInfo, Unset
 from .._transactions import Delete, Put
-from . import logs, staging
 from .follower import Follower
-from .replies import Replies
 from .reply import Reply
 from .transport import Transport
 from .writer import Writer, writing
@@ -40,6 +40,10 @@ class Session:
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r})"
+
+    @property
+    def _log(self) -> Log:
+        return Log(self._transport.cluster, self.name)
 
     def info(self) -> SessionInfo | None:
         """Returns the log's index range, state and fork origin, or None if the log does not exist."""
@@ -172,7 +176,7 @@ class Session:
         if truncate is not None or set is not None or ttl is not UNSET or close is not False:
             check(truncate=truncate, set=set, close=close, session_ttl=None if ttl is UNSET else ttl)
         if if_revision is not None or if_exists is not False:
-            _check_condition(if_revision, if_exists)
+            writes.check_condition(if_revision, if_exists)
         if type(keys) is not tuple or keys:
             keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         names = names_of("unset", unset) if type(unset) is not tuple or unset else ()
@@ -193,9 +197,9 @@ class Session:
         """Atomically replaces the entries from index `start` onward with any number of JSON values or Messages. Keeps
         the state and the TTL, and takes the conditions of `write`. Beyond one write it needs disk format 8."""
         check(start=start)
-        _check_condition(if_revision, if_exists)
+        writes.check_condition(if_revision, if_exists)
         write = Write(start, messages_of("entries", entries))
-        return staging.write(self._transport, self.name, write, lease, if_revision, if_exists)
+        return self._transport.run(self._log.write(write, if_revision, lease, if_exists))
 
     def append_new(
         self,
@@ -212,39 +216,19 @@ class Session:
         messages = messages_of("entries", entries)
         if not messages:
             return 0
-        known = self._known
-        subject = f"append to session {self.name}"
-        retries = logs.Retries(self._transport, subject)
-        if if_exists and not known.revision:
-            known = logs.catch_up(self._transport, self.name, known)
-        while True:
-            if if_exists and not known.revision:
-                raise writes.changed(subject, None)
-            # Even an empty write is sent: it verifies the cache.
-            write = Write(append=known.unknown(messages), ttl=ttl)
-            try:
-                result = staging.write(self._transport, self.name, write, lease, known.revision)
-            except SessionChanged:
-                retries.pause()
-                known = logs.catch_up(self._transport, self.name, known)
-            else:
-                self._known = known.after_write(write, result)
-                return len(write.append)
+        self._known, count = self._transport.run(self._log.append_new(self._known, messages, ttl, if_exists, lease))
+        return count
 
     def pop(self, *, if_revision: int | None = None, lease: Claim | str | None = None) -> Entry | None:
         """Removes and returns the newest entry. None if there are no entries. A failover never removes a second one.
         Raises SessionChanged unless the log is at `if_revision`."""
         check(if_revision=if_revision, lease=lease)
-        popped = logs.pop(self._transport, self.name, lease, revision=if_revision)
+        popped = self._transport.run(self._log.pop(lease, revision=if_revision))
         return None if popped is None else popped[0]
 
     def renew(self, *, lease: Claim | str | None = None) -> bool:
         """Restarts the log's TTL, and keeps its revision. Returns whether the log exists."""
-        try:
-            self.write(if_exists=True, lease=lease)
-        except SessionChanged:
-            return False
-        return True
+        return self._write_if_exists(Write(), lease)
 
     @overload
     def read(self, *, last: int | None = None, empty_if_absent: Literal[True]) -> SessionContents: ...
@@ -258,7 +242,7 @@ class Session:
         check(last=last)
         if last is not None and last < 0:
             raise ValueError(f"last must be 0 or more, not {last}")
-        view = logs.read(self._transport, self.name, None, last, empty_if_absent=empty_if_absent)
+        view = self._transport.run(self._log.view(None, last, empty_if_absent=empty_if_absent))
         return None if view is None else view.contents()
 
     def entries(
@@ -277,11 +261,12 @@ class Session:
     def reply(self, id: str, *, lease_ttl: float = 10.0, wait: float = inf) -> Reply:
         """Returns the reply with this id in this conversation, without a request. Its job waits up to `wait` seconds
         for another job of the same reply, and then raises LeaseHeld. A dead job is replaced after `lease_ttl`."""
-        return Replies(self, self.name).reply(id, lease_ttl=lease_ttl, wait=wait)
+        return Reply(self._transport, ReplyLog(self._log, self.name, id, None), lease_ttl, wait)
 
     def current_reply(self) -> Reply | None:
         """Returns the reply in progress, for a page that was reloaded. One that has ended is stored first."""
-        return Replies(self, self.name).current_reply()
+        id = self._transport.run(current_id(self._log, self.name, None))
+        return None if id is None else self.reply(id)
 
     def follow(self, after: str | int | SessionContents | None = None, *, wait: float = 0.0) -> Follower:
         """Iterates over the stored entries, then over new ones, and ends only when the log is closed as complete.
@@ -324,16 +309,16 @@ class Session:
     def stop(self, reason: str | None = None, *, lease: Claim | str | None = None) -> bool:
         """Closes the log as stopped: its followers and its writer get Stopped. A closed log stays as it is. Returns
         whether the log exists."""
-        return self._close(closure(reason, stopped=True), lease)
+        return self._write_if_exists(Write(close=closure(reason, stopped=True)), lease)
 
     def close(self, reason: str | None = None, *, lease: Claim | str | None = None) -> bool:
         """Closes the log as complete, which is final. If it is bound to a writer, this is the same as `stop`. Returns
         whether the log exists."""
-        return self._close(closure(reason), lease)
+        return self._write_if_exists(Write(close=closure(reason)), lease)
 
-    def _close(self, how: Closure, lease: Claim | str | None) -> bool:
+    def _write_if_exists(self, write: Write, lease: Claim | str | None) -> bool:
         try:
-            self._transport.call(writes.write(self.name, Write(close=how).body, must_exist=True), lease)
+            self._transport.call(writes.write(self.name, write.body, must_exist=True), lease)
         except SessionChanged:
             return False
         return True
@@ -369,11 +354,5 @@ class Session:
                 raise writes.changed(f"delete session {self.name}", info.revision or 0)
             return False
         existed = self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)
-        logs.delete_attached(self._transport, self.name)
+        self._transport.run(self._log.delete_attached())
         return existed
-
-
-def _check_condition(if_revision: int | None, if_exists: bool) -> None:
-    check(if_revision=if_revision, if_exists=if_exists)
-    if if_exists and if_revision == 0:
-        raise ValueError("if_exists contradicts if_revision=0, which means that the log must not exist")

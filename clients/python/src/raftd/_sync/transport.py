@@ -15,9 +15,12 @@ from .._errors import RaftdError
 from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
 from .._network import NetworkError
+from .._operations.steps import Cleanup, Fenced, Step, Steps
 from .._queues import Lane
 from .._waits import Asking
 from .._wire import endpoint_of
+from .blocking import run_blocking
+from .cancellation import shielded
 from .pools import Pools, Ticket
 
 T = TypeVar("T")
@@ -88,6 +91,35 @@ class Transport:
             yield from page.items
             following = page.next
             number += 1
+
+    def run(self, steps: Steps[T]) -> T:
+        """Executes an operation, which also gets a cancellation."""
+        try:
+            step = next(steps)
+            while True:
+                try:
+                    outcome = self.execute(step)
+                except BaseException as error:
+                    step = steps.throw(error)
+                else:
+                    step = steps.send(outcome)
+        except StopIteration as end:
+            result: T = end.value
+            return result
+
+    def execute(self, step: Step) -> object:
+        if isinstance(step, Call):
+            return self.call(step)
+        if isinstance(step, Fenced):
+            return self.call(step.call, step.lease)
+        if isinstance(step, Wait):
+            time.sleep(step.seconds)
+        elif isinstance(step, Cleanup):
+            with shielded():
+                self.call(step.call)
+        else:
+            run_blocking(step)
+        return None
 
     def carry_out(self, attempts: Attempts[T], send: Callable[[Send], Reply] | None = None) -> T:
         """Does what `attempts` says until it has a result. `send` takes the place of the method with this name."""

@@ -9,11 +9,10 @@ from .. import _batches as batches
 from .._attempts import Reply, Send
 from .._changes import READINESS, Changes, of_session
 from .._deadlines import Deadline
-from .._events import E, SessionAppend, SessionExtend
+from .._events import E, SessionExtend
 from .._messages import Answer
 from .._queues import Lane
 from .._session_views import page_of
-from .._sessions import RECORDS
 from .streams import Stream
 from .transport import Transport
 
@@ -48,11 +47,8 @@ class Watch(Generic[E]):
 
     def __next__(self) -> E:
         events = self._changes.events
-        while not events or _is_record(events[0]):
-            if events:
-                events.popleft()
-            else:
-                self._receive()
+        while not events:
+            self._receive()
         if self._expands and isinstance(batch := events[0], SessionExtend):
             # The batch stays queued until its page is read, so a failure or a cancellation loses nothing.
             expanded = self._expanded(batch)
@@ -87,7 +83,3 @@ class Watch(Generic[E]):
         if not isinstance(readiness, Answer) or readiness.status != 200:
             return readiness
         return self._stream.open(replace(step, timeout=deadline.remaining()))
-
-
-def _is_record(event: object) -> bool:
-    return isinstance(event, SessionAppend | SessionExtend) and event.session.endswith(RECORDS)

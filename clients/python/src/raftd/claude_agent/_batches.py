@@ -13,8 +13,8 @@ from claude_agent_sdk import SessionStoreEntry
 from .. import Message, _json
 from .._conversations import Conversation
 from .._session_views import KnownIds
-from .._session_writes import MAX_ENTRIES, Write
-from .._stages import StagingUnsupported
+from .._session_writes import Write
+from .._stages import StagingUnsupported, batched
 from ._summaries import LARGEST_STATE
 
 MAX_ID_BYTES = 512
@@ -48,26 +48,16 @@ async def append(
     """Writes nothing if an entry is over a limit: the largest part is tried against the limits before the first."""
     with suppress(StagingUnsupported):
         return await log.append_new(messages, complete)
-    parts = list(_parts(messages))
-    _, largest = max(parts, key=lambda part: part[0])
+    parts = list(batched(((each, _size(each)) for each in messages), PART_BYTES))
+    largest = max(parts, key=lambda part: sum(map(_size, part)))
     await log.check_limits(Write(append=largest, set=LARGEST_STATE))
-    for _, part in parts:
+    for part in parts:
         await log.append_new(part, complete)
 
 
-def _parts(messages: list[Message]) -> Iterator[tuple[int, list[Message]]]:
-    """Each with its size as raftd counts it."""
-    part: list[Message] = []
-    part_size = 0
-    for message in messages:
-        size = len(_json.dumps(message.data).encode()) + len((message.id or "").encode())
-        if part and (part_size + size > PART_BYTES or len(part) == MAX_ENTRIES):
-            yield part_size, part
-            part = []
-            part_size = 0
-        part.append(message)
-        part_size += size
-    yield part_size, part
+def _size(message: Message) -> int:
+    """As raftd counts it."""
+    return len(_json.dumps(message.data).encode()) + len((message.id or "").encode())
 
 
 def _uuid(entry: SessionStoreEntry) -> str | None:

@@ -9,9 +9,9 @@ from google.adk.errors.session_not_found_error import SessionNotFoundError
 from google.adk.events import Event
 from google.adk.sessions import Session
 
-from .._async.logs import Retries, catch_up, read
 from .._conversations import Conversation, Conversations
 from .._errors import SessionChanged
+from .._operations.steps import Retries
 from .._session_views import KnownIds, View
 from .._session_writes import Message, Write, WriteResult
 from . import _events, _state
@@ -37,11 +37,11 @@ class Appender:
     ) -> list[Event]:
         """Updates the session's marker and time. Returns the events that the session object has yet to get."""
         transport = logs.client._transport
-        retries = Retries(transport, f"append to session {log.name}")
+        retries = Retries(transport.cluster, f"append to session {log.name}")
         events = _events.unstored(events, None, session)
         known = self._known.get(log, KnownIds())
         if _events.marker(known) != marker_of(session):
-            known = await catch_up(transport, log.name, known)
+            known = await transport.run(log._log.catch_up(known))
         if _events.marker(known) == marker_of(session) and known.ids.isdisjoint(e.id for e in events):
             try:
                 await self._write(logs, log, session, events, known)
@@ -49,7 +49,7 @@ class Appender:
             except SessionChanged:
                 pass
         # Another writer, or an earlier attempt with these events, has changed the log.
-        while view := await read(transport, log.name, "index,id,data"):
+        while view := await transport.run(log._log.view("index,id,data")):
             new = _events.unstored(events, view, session)
             unseen = _events.unseen(view, session)
             if unseen is None or not unseen <= {event.id for event in events}:
@@ -62,7 +62,7 @@ class Appender:
                 else:
                     _advance(session, view, _state.update_time(view.state))
             except SessionChanged:
-                await retries.pause()
+                await transport.execute(retries.pause())
             else:
                 unseen |= {event.id for event in new}
                 return [event for event in events if event.id in unseen]

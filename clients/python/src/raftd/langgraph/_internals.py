@@ -1,15 +1,12 @@
 """All that the adapter uses of LangGraph beyond its public API. LangGraph does not tell a saver who reads, or why."""
 
-import sys
-from collections.abc import Iterator
 from inspect import signature
 from itertools import takewhile
-from types import FrameType
 from typing import Any
 
 from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
 
-from .._frameworks import unsupported
+from .._frameworks import call_stack, module_of, unsupported
 
 RESUMING = "__pregel_resuming"
 """In a subgraph's config: whether it continues from its checkpoint, and ignores its input."""
@@ -26,7 +23,7 @@ _listeners: set[object] = set()
 def is_read_for_resume() -> bool:
     """Whether LangGraph has called the saver with a `Command(resume=…)` at hand. Only a direct call counts, since a
     wrapper or subclass may find the checkpoint in another saver."""
-    frames = takewhile(lambda each: each.f_globals.get("__name__", "").startswith(("raftd.", "langgraph.")), _frames())
+    frames = takewhile(lambda each: module_of(each).startswith(("raftd.", "langgraph.")), call_stack())
     values = (value for frame in frames for value in frame.f_locals.values())
     # The class is in the package `langgraph`, on which the saver does not depend.
     return any(type(each).__name__ == "Command" and getattr(each, "resume", None) is not None for each in values)
@@ -34,7 +31,7 @@ def is_read_for_resume() -> bool:
 
 def calling_graph(kind: type) -> dict[str, Any] | None:
     """The arguments of the graph's method that is reading. Empty if it runs no nodes, and None if that is unknown."""
-    for frame in _frames():
+    for frame in call_stack():
         if isinstance(frame.f_locals.get("self"), kind):
             if frame.f_locals.keys() >= RUN_ARGUMENTS:
                 return dict(frame.f_locals)
@@ -45,7 +42,7 @@ def calling_graph(kind: type) -> dict[str, Any] | None:
 
 def stop_resuming(namespace: str) -> bool:
     """Makes the subgraph that is reading take its input. Returns False if it was not found."""
-    for frame in _frames():
+    for frame in call_stack():
         match getattr(frame.f_locals.get("self"), "config", None):
             case {"configurable": {"checkpoint_ns": own} as settings} if own == namespace and RESUMING in settings:
                 settings[RESUMING] = False
@@ -71,9 +68,3 @@ def watch_classes(serde: Any, listener: Any) -> Any:
         return serde._allowed_msgpack_modules if isinstance(serde, JsonPlusSerializer) else None
     except (ImportError, AttributeError) as error:
         raise unsupported("langgraph-checkpoint", f"a copy cannot check the classes of values ({error})") from error
-
-
-def _frames() -> Iterator[FrameType]:
-    frame: FrameType | None = sys._getframe()
-    while frame := frame and frame.f_back:
-        yield frame

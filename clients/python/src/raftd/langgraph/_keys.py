@@ -29,9 +29,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any
-from urllib.parse import quote, unquote
+from urllib.parse import quote
 
 from langchain_core.runnables import RunnableConfig
+
+from .._conversations import unescaped
 
 LONGEST_KEY = 1024
 """The bytes that raftd allows."""
@@ -63,7 +65,7 @@ class Address:
         """The address in the key of a checkpoint, an attachment or a run."""
         _, kind, *segments = key.split("/")
         thread, namespace, checkpoint = segments[1:] if kind == "runs" else segments[:3]
-        return cls(_decoded(thread), _decoded(namespace), _decoded_greatest_first(checkpoint))
+        return cls(unescaped(thread), unescaped(namespace), _decoded_greatest_first(checkpoint))
 
     @classmethod
     def of_config(cls, config: RunnableConfig) -> "Address":
@@ -184,7 +186,7 @@ def expiry_key(thread: str) -> str:
 
 def last_name(key: str) -> str:
     """The thread, run or task with which the key ends."""
-    return _decoded(key.rpartition("/")[2])
+    return unescaped(key.rpartition("/")[2])
 
 
 def run_key(run: str, address: Address) -> str:
@@ -208,7 +210,7 @@ def log_name(thread: str) -> str:
 def thread_of_log(name: str, state: Mapping[str, Any]) -> str | None:
     """None if no thread can have a log with this name."""
     try:
-        thread = _decoded(str(state["thread"])) if len(name) == LONGEST_NAME and "thread" in state else last_name(name)
+        thread = unescaped(str(state["thread"])) if len(name) == LONGEST_NAME and "thread" in state else last_name(name)
     except UnicodeDecodeError:
         return None
     return thread if log_name(thread) == name else None
@@ -259,10 +261,6 @@ def _segments(address: Address) -> tuple[str, str, str]:
 def encoded(text: str) -> str:
     """Some programs have numbers for threads: so the text may be one."""
     return quote(str(text), safe=":|", errors="surrogatepass")
-
-
-def _decoded(segment: str) -> str:
-    return unquote(segment, errors="surrogatepass")
 
 
 def _greatest_first(checkpoint: str) -> str:

@@ -12,7 +12,6 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from .. import SessionInfo
 from .. import _sessions as sessions
-from .._messages import Call, Page
 from . import _keys as keys
 from ._keyed.search import Search as KeysSearch
 from ._layouts import Layouts, confirmed
@@ -21,7 +20,7 @@ from ._log.ownership import KEYS_ONLY
 from ._log.reading import Reader
 from ._log.search import Found, Query, Search, find_cursor
 from ._log.tails import Tail
-from ._steps import Moved, Overtaken, Steps, answer_to, read, read_first
+from ._steps import Moved, Overtaken, Steps, read, read_first, read_pages
 
 CLOCK_SKEW_SECONDS = 1.0
 
@@ -151,12 +150,8 @@ class ThreadListing:
 def threads_in_logs() -> Steps[list[tuple[int, str]]]:
     """With their last change, the oldest first. A cluster that has not switched to logs may have imported some."""
     logs: list[SessionInfo] = []
-    call: Call[Page[SessionInfo]] | None = sessions.details(keys.LOGS_PREFIX, "name", True)
     with nullcontext() if (yield from read(keys.LAYOUT_KEY)) else suppress(*KEYS_ONLY):
-        while call:
-            page = yield from answer_to(call)
-            logs += page.items
-            call = page.next
+        logs = yield from read_pages(sessions.details(keys.LOGS_PREFIX, "name", True), lambda log: log)
     threads = ((_changed(log), keys.thread_of_log(log.name, log.state or {})) for log in logs)
     return sorted((changed, thread) for changed, thread in threads if thread is not None)
 

@@ -13,12 +13,13 @@ from typing import Any, TypeVar
 from .. import Condition, KeyValue, Operation, Put, RaftdError, TransactionResult
 from .. import _keys as kv
 from .._attempts import Wait
-from .._messages import Call, Page
+from .._messages import Call
+from .._operations.steps import answer_to as answer_to
+from .._operations.steps import read_pages as read_pages
 from .._transactions import transaction
 from ._keys import marker_key
 
 T = TypeVar("T")
-U = TypeVar("U")
 Steps = Generator["Call[Any] | Wait | Task", Any, T]
 
 LARGEST_TRANSACTION = 128
@@ -94,21 +95,6 @@ def read_revisions(prefix: str) -> Steps[dict[str, int]]:
 def scan(prefix: str, pick: Callable[[KeyValue], T | None]) -> Steps[list[T]]:
     """What `pick` makes of the keys with this prefix, without None. Others may write between two pages."""
     return read_pages(kv.page(prefix, LARGEST_PAGE), pick)
-
-
-def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
-    """What `pick` makes of the items of all pages, without None."""
-    picked: list[T] = []
-    while call is not None:
-        page = yield from answer_to(call)
-        picked += [item for item in map(pick, page.items) if item is not None]
-        call = page.next
-    return picked
-
-
-def answer_to(call: Call[T]) -> Steps[T]:
-    answer: T = yield call
-    return answer
 
 
 # Write

@@ -2,7 +2,6 @@
 
 from contextlib import aclosing, suppress
 from typing import Any
-from urllib.parse import quote
 
 from langchain_core.runnables import RunnableConfig
 from langchain_core.runnables.config import merge_configs
@@ -12,6 +11,7 @@ from .._conversations.run import ShowResult, framework_run
 from .._frameworks import unsupported
 from .._pending import Framework
 from .._replies import pointer_log
+from ._keys import encoded
 from ._replies import GUARD
 from ._replies.messages import question
 
@@ -20,8 +20,7 @@ def thread_replies(client: AsyncClient, thread_id: str, *, prefix: str = "langgr
     """Returns the replies of a thread. The token needs the sessions and the leases under `prefix`."""
     if not isinstance(client, AsyncClient):
         raise TypeError(f"client must be a raftd.AsyncClient, not {type(client).__name__}")
-    # Escaped like the thread's keys.
-    name = prefix + quote(str(thread_id), safe=":|", errors="surrogatepass")
+    name = prefix + encoded(thread_id)
     return AsyncReplies(client.session(pointer_log(name)), name, Framework(question=question))
 
 
@@ -70,7 +69,7 @@ async def stream_reply(
             settings["checkpoint_id"] = attempt.checkpoint
         elif run.is_rerun and attempt.continues:
             await answer.begin(state)
-        cluster = reply._log.chat.transport.cluster
+        cluster = reply._transport.cluster
         guard = settings[GUARD] = Guard(graph, options, thread, lease, cluster, run.is_rerun, inputs.undecided)
         config = {**config, "configurable": settings, "metadata": {**config.get("metadata", {}), REPLY: reply.id}}
         if inputs.undecided:

@@ -11,8 +11,8 @@ from agents import RunState, UserError
 
 from .. import AsyncReply, Delete, NotFound, Put, SessionChanged
 from .._arguments import check, list_of
-from .._async.logs import Retries
 from .._messages import new_key
+from .._operations.steps import Retries
 from .._pending import DECISIONS
 from .._replies import initial_state, pointer_of
 from .._session_writes import Write
@@ -48,7 +48,7 @@ async def decide(
     replies = session.replies()
     reply = replies.reply(new_key() if reply_id is None else reply_id)
     pointer = paused.pointer(session)
-    retries = Retries(pointer._transport, f"decide tool calls of session {session.name}")
+    retries = Retries(pointer._transport.cluster, f"decide tool calls of session {session.name}")
     while True:
         await replies.current_reply()  # settles one that has ended
         seen = await pointer.read(last=1, empty_if_absent=True)
@@ -70,14 +70,14 @@ async def decide(
             if not wanted.keys() <= set(pending) or current not in (None, head.get("reply")):
                 if (await pointer.read(last=1, empty_if_absent=True)).revision == seen.revision:
                     return None
-            elif current is None or not await replies.reply(current)._ends_soon():
-                if reply.id == current or ((info := await reply._log.log.info()) and info.closed):
+            elif current is None or not await replies._ends_soon(current):
+                if reply.id == current or await replies._status(reply.id) not in ("open", "gone"):
                     raise ValueError(f"reply {reply.name}: it has had its run. Pass a new reply_id, or none.")
                 record = {"reply": reply.id, "calls": wanted, "pending": pending}
                 write = Write(set={DECISIONS: record}, keys=keys)
-                await reply._log.start(write, state, log_ttl, seen.revision, False)
+                await pointer._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False))
                 return reply
-        await retries.pause()
+        await pointer._transport.execute(retries.pause())
 
 
 def checked(decisions: Mapping[str, bool], reason: str | None) -> Decisions:

@@ -32,7 +32,8 @@ class Events:
             except BaseException:
                 # The run is a task of its own, which would go on to call tools.
                 result.cancel()
-                await despite_cancellation(_joined(result))
+                if result.run_loop_task is not None:
+                    await despite_cancellation(asyncio.wait([result.run_loop_task]))
                 raise
         if result.run_loop_exception is not None:
             raise result.run_loop_exception
@@ -55,8 +56,3 @@ class Events:
                 await self._run.add(each)
             elif each:
                 await self._run.complete(self._streamed.pop(next(iter(self._streamed), None), object()), each)
-
-
-async def _joined(result: RunResultStreaming) -> None:
-    if result.run_loop_task is not None:
-        await asyncio.wait([result.run_loop_task])

@@ -1,7 +1,5 @@
 """All that the adapter uses of the SDK beyond its public API. Nothing private is looked up during the import."""
 
-import sys
-from collections.abc import Iterator
 from contextlib import suppress
 from types import FrameType
 from typing import Any
@@ -9,7 +7,7 @@ from typing import Any
 import agents
 from agents.memory import OpenAIResponsesCompactionSession, SessionABC
 
-from .._frameworks import unsupported
+from .._frameworks import call_stack, module_of, unsupported
 
 PACKAGE = "openai-agents"
 ENCRYPTION = "agents.extensions.memory.encrypt_session"
@@ -74,7 +72,7 @@ def snapshot(**fields: Any) -> Any:
 
 def compaction() -> FrameType | None:
     """The outermost call of a compaction session."""
-    return next(filter(_compacts, reversed(list(_stack()))), None)
+    return next(filter(_compacts, reversed(list(call_stack()))), None)
 
 
 def is_replacing() -> bool:
@@ -82,25 +80,25 @@ def is_replacing() -> bool:
     cleared, directly or through wrappers."""
     is_found = False
     entry = ""
-    for frame in _stack():
+    for frame in call_stack():
         if _compacts(frame):
             # A callback of the application that runs during a compaction has another name.
             if entry != "clear_session" or frame.f_code.co_name == "clear_session":
                 return False
             is_found = True
-        elif not is_found and not _module(frame).startswith("agents."):
+        elif not is_found and not module_of(frame).startswith("agents."):
             entry = frame.f_code.co_name
     return is_found
 
 
 def is_result_empty() -> bool:
     """Within the `clear_session` of a compaction: whether no `add_items` will follow. A miss keeps the history."""
-    return any(frame.f_locals.get("output_items") == [] for frame in _stack() if _compacts(frame))
+    return any(frame.f_locals.get("output_items") == [] for frame in call_stack() if _compacts(frame))
 
 
 def is_compacted_directly(store: object) -> bool:
     """Whether a compaction is calling, with at most an EncryptedSession in between, which applies its own hooks."""
-    caller = next((frame.f_locals.get("self") for frame in _stack() if _compacts(frame)), None)
+    caller = next((frame.f_locals.get("self") for frame in call_stack() if _compacts(frame)), None)
     session = getattr(caller, "underlying_session", None)
     while any(each.__module__ == ENCRYPTION for each in type(session).__mro__):
         session = getattr(session, "underlying_session", None)
@@ -109,26 +107,14 @@ def is_compacted_directly(store: object) -> bool:
 
 def calling_cipher() -> Any:
     """That of the EncryptedSession which is calling, or None. It checks its key only before a pop from SQLite."""
-    callers = (frame.f_locals.get("self") for frame in _stack() if _module(frame) == ENCRYPTION)
+    callers = (frame.f_locals.get("self") for frame in call_stack() if module_of(frame) == ENCRYPTION)
     return next((each.cipher for each in callers if each is not None), None)
 
 
 def is_resumed_run() -> bool:
     """Within `add_items`: whether the runner continues a paused run. Several of its functions then have such a name."""
-    return any(_module(frame).startswith("agents.") and "resume" in frame.f_code.co_name for frame in _stack())
+    return any(module_of(frame).startswith("agents.") and "resume" in frame.f_code.co_name for frame in call_stack())
 
 
 def _compacts(frame: FrameType) -> bool:
-    return _module(frame) == OpenAIResponsesCompactionSession.__module__
-
-
-def _module(frame: FrameType) -> str:
-    return str(frame.f_globals.get("__name__"))
-
-
-def _stack() -> Iterator[FrameType]:
-    """The frames of the running task, innermost first."""
-    frame: FrameType | None = sys._getframe()
-    while frame is not None:
-        yield frame
-        frame = frame.f_back
+    return module_of(frame) == OpenAIResponsesCompactionSession.__module__

@@ -11,7 +11,6 @@ from agents import Agent, RunState
 
 from .. import AsyncClient, AsyncSession, Message
 from .. import _sessions as sessions
-from .._async import staging
 from .._conversations import escaped, unescaped
 from .._pending import has_question
 from .._replies import pointer_log
@@ -68,7 +67,7 @@ async def store(session: RaftdSession, run: dict[str, Any], cipher: Cipher | Non
     if info is not None:
         head = {"after": await _position(chat), "calls": calls, "is_encrypted": cipher is not None, "reply": reply}
         write = Write(0, list(map(Message, [head, *pieces_of(run["text"], cipher)])), ttl=info.ttl)
-        await staging.write(log._transport, log.name, write, session._claim, None)
+        await log._transport.run(log._log.write(write, lease=session._claim, must_exist=False))
     # Afterwards, so that the run does not outlive a concurrent erasure.
     if await chat.info() is None:
         await log.delete()

@@ -8,7 +8,6 @@ from typing import Any
 from agents.memory import OpenAIResponsesCompactionSession, Session
 
 from .. import AsyncSession, LogClosed, Message, SessionInfo
-from .._async import staging
 from .._async.holding import despite_cancellation
 from .._replies import log_name
 from .._session_writes import Write, changed
@@ -70,11 +69,11 @@ class Store:
     async def _write(self, name: str, write: Write) -> None:
         log = self._log(name)
         try:
-            await staging.write(log._transport, log.name, write, self.held._claim, None)
+            await log._transport.run(log._log.write(write, lease=self.held._claim, must_exist=False))
         except LogClosed:
             # A reply has had the record's name as its id.
             await self.delete(name)
-            await staging.write(log._transport, log.name, write, self.held._claim, None)
+            await log._transport.run(log._log.write(write, lease=self.held._claim, must_exist=False))
         # Afterwards, so that the record does not outlive a concurrent erasure.
         if await self._chat.info() is None:
             await log.delete()

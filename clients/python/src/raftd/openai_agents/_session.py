@@ -150,10 +150,10 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
         cipher = internals.calling_cipher()
 
-        async def check(entry: Entry) -> None:
+        def check(entry: Entry) -> None:
             match entry.data:
                 case {"__enc__": 1, "payload": str(token)} if cipher:
-                    await asyncio.to_thread(cipher.extract_timestamp, token.encode(errors="replace"))
+                    cipher.extract_timestamp(token.encode(errors="replace"))
 
         entry = await self._mutate(lambda log: log.pop(check))
         return None if entry is None else entry.data

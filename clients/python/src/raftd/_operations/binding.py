@@ -1,5 +1,3 @@
-# Made of ../_async/binding.py by scripts/lib/sync_client.py: edit that.
-
 """The requests of a log's bound writer, one at a time.
 
 Batches have no Idempotency-Key, since they would fill the cluster's table of keys. Instead, If-Match admits at most one
@@ -10,6 +8,7 @@ from dataclasses import replace
 
 from .. import _session_writes as writes
 from .. import _sessions as sessions
+from .._cluster import Cluster
 from .._errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged, Unavailable
 from .._following import stopped
 from .._lease import Claim, Lease
@@ -17,30 +16,29 @@ from .._messages import Call
 from .._session_writes import Write, WriteResult
 from .._sessions import SessionInfo
 from .._stages import is_too_large
-from .logs import Retries
-from .transport import Transport
+from .steps import Retries, Steps, answer_to, fenced
 
 
 class Binding:
-    def __init__(self, transport: Transport, name: str, lease: Lease):
+    def __init__(self, cluster: Cluster, name: str, lease: Lease):
         self.lease = lease
         self.subject = f"write to session {name}"
         self.next_index = 0
-        self._transport = transport
+        self._cluster = cluster
         self._name = name
         self.revision = 0
         self._epoch = 0
 
-    def bind(self, ttl: float | None, take_over: bool, if_exists: bool) -> None:
+    def bind(self, ttl: float | None, take_over: bool, if_exists: bool) -> Steps[None]:
         body = Write(ttl=ttl, as_writer=True).body
-        retries = Retries(self._transport, self.subject)
-        revision = self._bindable_revision(take_over, if_exists) if if_exists else 0
-        while not self._attempt(writes.write(self._name, body, revision), self.lease):
-            retries.pause()
-            revision = self._bindable_revision(take_over, if_exists)
+        retries = Retries(self._cluster, self.subject)
+        revision = (yield from self._bindable_revision(take_over, if_exists)) if if_exists else 0
+        while not (yield from self._attempt(writes.write(self._name, body, revision), self.lease)):
+            yield retries.pause()
+            revision = yield from self._bindable_revision(take_over, if_exists)
 
-    def _bindable_revision(self, take_over: bool, if_exists: bool) -> int:
-        info = self._info()
+    def _bindable_revision(self, take_over: bool, if_exists: bool) -> Steps[int]:
+        info = yield from self._info()
         if info is None and if_exists:
             raise writes.changed(self.subject, None)
         if info is not None and info.writer is not None and not take_over:
@@ -50,53 +48,55 @@ class Binding:
             )
         return (info and info.revision) or 0
 
-    def append(self, entries: list[bytes]) -> None:
+    def append(self, entries: list[bytes]) -> Steps[None]:
         """The cluster's --max-append-size is unknown, so a batch that exceeds it is halved."""
         try:
-            return self._commit(b'{"writer":true,"append":[%b]}' % b",".join(entries), len(entries), self.lease)
+            return (
+                yield from self._commit(b'{"writer":true,"append":[%b]}' % b",".join(entries), len(entries), self.lease)
+            )
         except InvalidRequest as error:
             if not is_too_large(error) or len(entries) == 1 or error.outcome_unknown:
                 raise
         middle = len(entries) // 2
-        self.append(entries[:middle])
-        self.append(entries[middle:])
+        yield from self.append(entries[:middle])
+        yield from self.append(entries[middle:])
 
-    def change(self, write: Write) -> None:
+    def change(self, write: Write) -> Steps[None]:
         """Truncates, sets the state or closes. Closing also releases the lease."""
         claim = self.lease.ending if write.close else self.lease
-        self._commit(replace(write, as_writer=True).body, 0, claim, needs_key=True)
+        yield from self._commit(replace(write, as_writer=True).body, 0, claim, needs_key=True)
 
-    def renew(self) -> None:
+    def renew(self) -> Steps[None]:
         """Restarts the log's TTL, and detects a stop. Whether an outage ends an idle writer is up to its lease."""
         with suppress(Unavailable):
-            self._commit(Write(as_writer=True).body, 0, self.lease)
+            yield from self._commit(Write(as_writer=True).body, 0, self.lease)
 
-    def _commit(self, body: bytes, count: int, claim: Claim, needs_key: bool = False) -> None:
+    def _commit(self, body: bytes, count: int, claim: Claim, needs_key: bool = False) -> Steps[None]:
         """`count` is the number of entries that `body` appends."""
-        retries = Retries(self._transport, self.subject)
+        retries = Retries(self._cluster, self.subject)
         while True:
             call = replace(writes.write(self._name, body, self.revision), needs_key=needs_key)
-            if self._attempt(call, claim) or self._has_landed(count):
+            if (yield from self._attempt(call, claim)) or (yield from self._has_landed(count)):
                 return
-            retries.pause()
+            yield retries.pause()
 
-    def _attempt(self, call: Call[WriteResult], claim: Claim) -> bool:
+    def _attempt(self, call: Call[WriteResult], claim: Claim) -> Steps[bool]:
         """False if the log is at another revision."""
         try:
-            result = self._transport.call(call, claim)
+            result = yield from fenced(call, claim)
         except SessionChanged:
             return False
         except LogClosed:
-            self._info()
+            yield from self._info()
             raise
         self.revision = result.revision
         self._epoch = result.epoch
         self.next_index = result.next_index
         return True
 
-    def _has_landed(self, count: int) -> bool:
+    def _has_landed(self, count: int) -> Steps[bool]:
         """Adopts the log's revision. Raises SessionChanged unless the log is still this writer's."""
-        info = self._info()
+        info = yield from self._info()
         if info is None or info.revision is None:
             raise SessionChanged(f"{self.subject}: the log was deleted or has expired. Stop the work.", revision=None)
         added = info.next_index - self.next_index
@@ -108,9 +108,9 @@ class Binding:
         self.next_index = info.next_index
         return added > 0
 
-    def _info(self) -> SessionInfo | None:
+    def _info(self) -> Steps[SessionInfo | None]:
         """Raises Stopped if the log is."""
-        info = self._transport.call(sessions.info(self._name))
+        info = yield from answer_to(sessions.info(self._name))
         if info is not None and info.closed is not None and info.closed.stopped:
             raise stopped(self.subject, info.closed) from None
         return info
