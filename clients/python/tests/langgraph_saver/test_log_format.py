@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import product
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 from langchain_core.messages import RemoveMessage
@@ -162,6 +163,71 @@ def test_a_wrong_bit_in_the_members_of_an_entry_is_an_error_or_harmless():
                 continue
             with suppress(RaftdError):
                 assert with_entry(client, index, entry).get_tuple(config()) == expected, wrong
+
+
+def long_thread(serde=None):
+    """Its last checkpoint has a value of the first, a delta of all, and writes both long before it and after it."""
+    saver = RaftdSaver(client := MemoryClient(), serde=serde)
+    text = Random(0).randbytes(5000)
+    place = config()
+    for number in range(12):
+        values = {"document": (1, "d" * 300), "value": (number, text[: 600 + 300 * number])}
+        place = saver.put(place, versioned(f"{number:x}" * 4, **values), {}, {"value": number})
+        saver.put_writes(place, [("value", values["value"][1])], "task")
+        if number == 2:
+            saver.put_writes(config(checkpoint="bbbb"), [("value", "early")], "early")
+    return client, saver.get_tuple(config())
+
+
+def test_a_cold_load_checks_only_the_records_that_it_needs(monkeypatch):
+    client, expected = long_thread()
+    monkeypatch.setattr(entries, "_check", check := Mock(wraps=entries._check))
+    assert RaftdSaver(client).get_tuple(config()) == expected and len(expected.pending_writes) == 2
+    assert {each.args[0].get("id") for each in check.call_args_list} == {None, "0000", "aaaa", "bbbb"}
+
+
+def altered(value):
+    """The JSON value with one wrong or missing part, for each of its parts."""
+    if isinstance(value, dict):
+        for name, member in value.items():
+            yield {other: value[other] for other in value if other != name}
+            yield from (value | {name: wrong} for wrong in altered(member))
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from ([*value[:index], wrong, *value[index + 1 :]] for wrong in altered(item))
+    elif isinstance(value, int):
+        yield value ^ 1
+    else:
+        text = value or ""
+        yield text[:8] + ("B" if text[8:9] == "A" else "A") + text[9:]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("serde", [None, ENCRYPTED])
+def test_a_cold_load_detects_damage_to_each_entry_that_it_needs(serde):
+    client, expected = long_thread(serde)
+    for index, row in enumerate(client.entries[LOG].rows[1:], 1):
+        for wrong in altered(entry := row["data"]):
+            saver = with_entry(client, index, wrong)
+            saver.serde = serde or saver.serde
+            try:
+                assert saver.get_tuple(config()) == expected, wrong
+            except RaftdError as error:
+                assert "is damaged" in str(error)
+            else:
+                # No checksum covers the versions in `values`.
+                assert entry["id"] != "bbbb" or wrong.get("values") != entry.get("values"), wrong
+
+
+def test_a_write_detects_damage_that_a_load_has_skipped_until_the_log_is_restored():
+    client, expected = long_thread()
+    saver = with_entry(client, 4, client.entries[LOG].rows[4]["data"] | {"task": "wrong"})
+    assert saver.get_tuple(config()) == expected
+    with pytest.raises(RaftdError, match="is damaged"):
+        put(saver, expected.config, "cccc")
+    put(RaftdSaver(client), expected.config, "cccc", "restored")
+    saver._runner._client.entries = client.entries
+    assert latest(saver, config()) == "restored"
 
 
 def test_a_wrong_bit_in_a_directory_does_not_hide_a_checkpoint(tiny_segments):

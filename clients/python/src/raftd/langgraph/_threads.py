@@ -6,7 +6,7 @@ import logging
 import time
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -35,6 +35,7 @@ from ._log.appending import Appender
 from ._log.codec import Codec
 from ._log.committing import LOGS, Expiry, append, contending
 from ._log.entries import BLOBS
+from ._log.fetched import Fetched
 from ._log.ownership import has_log, thread_info
 from ._log.queues import Queues
 from ._log.reading import Reader
@@ -91,6 +92,8 @@ class Threads:
                 # Whoever overtakes the renewal has used the thread too, or deleted it.
                 renewal = None
                 yield from log_expiry.renew(tail, wanted, self.layouts.tails)
+            if address.checkpoint == keys.HEAD and isinstance(tail.content, Fetched):
+                tail = replace(tail, content=tail.content.excerpt(address.namespace, Codec(serde)))
             reader = Reader(tail, Codec(serde))
             found = yield from reader.find(address.namespace, address.checkpoint)
             return (yield from reader.checkpoint(found)) if found else None

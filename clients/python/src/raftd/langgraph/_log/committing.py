@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from math import inf
@@ -13,8 +13,8 @@ from typing import Any, TypeVar
 from ... import Delete, Put, RaftdError, SessionChanged
 from ... import _session_writes as writes
 from ..._attempts import Wait
-from ..._session_writes import MAX_ENTRIES, Message, StaleStage, Write
-from ..._stages import Stage
+from ..._session_writes import Message, StaleStage, Write
+from ..._stages import Stage, batched
 from .. import _keys as keys
 from .._capacity import Full, detect_full
 from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, answer_to, apply_all
@@ -100,7 +100,7 @@ def commit(tail: Tail, write: Write, appender: Appender | None = None) -> Steps[
             raise Overtaken from None
         raise
     state = {name: value for name, value in {**tail.state, **write.set}.items() if name not in write.unset}
-    return Tail(appender.segment if appender else tail.segment, result.revision, result.epoch, state, tail.is_marked)
+    return Tail(appender.segment if appender else tail.content, result.revision, result.epoch, state, tail.is_marked)
 
 
 def contending(operation: Callable[[Tail], Steps[T]]) -> Callable[[Tail], Steps[T]]:
@@ -127,7 +127,7 @@ def contending(operation: Callable[[Tail], Steps[T]]) -> Callable[[Tail], Steps[
     return attempt
 
 
-def _staged(write: Write, appender: Appender) -> list[Sequence[Message]]:
+def _staged(write: Write, appender: Appender) -> list[list[Message]]:
     """The batches of a stage. Empty if the entries fit into the write itself."""
     if appender.limit == inf:
         sizes = [len(entry["body"]) + ENTRY_OVERHEAD for entry in appender.entries]
@@ -135,16 +135,5 @@ def _staged(write: Write, appender: Appender) -> list[Sequence[Message]]:
     else:
         sizes = [json_size(entry) for entry in appender.entries]
         is_too_large = sum(sizes) + json_size([write.set, write.unset]) + Change(write.keys).size > appender.limit
-    batches = list(_batches(write.append, sizes, min(appender.sizes.part, appender.limit)))
+    batches = list(batched(zip(write.append, sizes, strict=True), min(appender.sizes.part, appender.limit)))
     return batches if len(batches) > 1 or (sizes and is_too_large) else []
-
-
-def _batches(messages: Sequence[Message], sizes: Sequence[int], part_size: float) -> Iterator[Sequence[Message]]:
-    start = size = 0
-    for index, own in enumerate(sizes):
-        if index > start and (size + own > part_size or index - start == MAX_ENTRIES):
-            yield messages[start:index]
-            start = index
-            size = 0
-        size += own
-    yield messages[start:]

@@ -139,10 +139,14 @@ def encode_directory(directory: Directory, part_size: int, limit: float) -> list
     return _in_parts(head, b"".join(each.hashes for each in directory), 0, part_size, limit)
 
 
+def body_of(entries: Sequence[Entry]) -> bytes:
+    return b"".join([a2b_base64(it["body"]) for it in entries]) if len(entries) > 1 else a2b_base64(entries[0]["body"])
+
+
 def decode(entries: Sequence[Entry]) -> Record | Directory:
     """An entry after its parts. Raises LookupError, TypeError or ValueError if it is malformed."""
     entry = entries[-1]
-    body = b"".join([a2b_base64(each["body"]) for each in entries]) if len(entries) > 1 else a2b_base64(entry["body"])
+    body = body_of(entries)
     offset = 0
     if entry["kind"] == DIRECTORY and entry["layout"] != LAYOUT:
         raise RaftdError("a newer client has written this thread: upgrade the Python package raftd")

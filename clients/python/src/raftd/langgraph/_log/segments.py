@@ -61,6 +61,11 @@ class Segment:
         return self.start + self.length
 
     @property
+    def footprint(self) -> int:
+        """An estimate of its bytes in memory."""
+        return 2 * self.size + sum(self.largest.values())
+
+    @property
     def is_full(self) -> bool:
         repeated = sum(self.largest.values()) + sum(len(each.hashes) for each in self.directory)
         return self.size > max(SMALLEST_SEGMENT, GROWTH * repeated)

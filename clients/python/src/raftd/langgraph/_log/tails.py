@@ -9,6 +9,7 @@ The state of the log has these members:
 """
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -19,6 +20,7 @@ from ..._sessions import data_of
 from .. import _keys as keys
 from .._steps import LARGEST_PAGE, Overtaken, Steps, answer_to
 from .entries import Entry
+from .fetched import Fetched
 from .ownership import is_thread
 from .segments import Segment, damaged
 
@@ -30,7 +32,7 @@ CACHE_BYTES = 128 * 1024 * 1024
 class Tail:
     """A log as of one revision, which is 0 if it does not exist."""
 
-    segment: Segment
+    content: Segment | Fetched
     revision: int
     epoch: int
     state: Mapping[str, Any]
@@ -45,7 +47,11 @@ class Tail:
 
     @property
     def thread(self) -> str:
-        return self.segment.thread
+        return self.content.thread
+
+    @property
+    def segment(self) -> Segment:
+        return self.content.decoded() if isinstance(self.content, Fetched) else self.content
 
     @property
     def writer(self) -> tuple[str, int]:
@@ -63,9 +69,8 @@ class Tails:
         return self._cache.get(thread)
 
     def put(self, tail: Tail) -> None:
-        size = 2 * tail.segment.size + sum(tail.segment.largest.values())
         # A very large thread is kept too, or each of its steps would read it again.
-        self._cache.put(tail.thread, tail, min(size, CACHE_BYTES // 3))
+        self._cache.put(tail.thread, tail, min(tail.content.footprint, CACHE_BYTES // 3))
 
     def drop(self, thread: str) -> None:
         self._cache.put(thread, None)
@@ -74,19 +79,21 @@ class Tails:
 def read_tail(thread: str, known: Tail | None = None) -> Steps[Tail]:
     """Reads only what follows a `known` tail, if that is still valid. Raises Overtaken if the log is rewritten."""
     name = keys.log_name(thread)
-    if known and known.segment.records:
-        view, has_more = yield from answer_to(views.page_from(name, FIELDS, LARGEST_PAGE, known.segment.end - 1))
+    if known and known.content.end:
+        view, has_more = yield from answer_to(views.page_from(name, FIELDS, LARGEST_PAGE, known.content.end - 1))
         if view is None:
             return Tail.absent(thread)
         if view.revision == known.revision:
             return known
         # A restored backup keeps the epoch, so the last known entry is compared too.
         last, *entries = [*map(data_of, view.rows)] or [None]
-        is_same = isinstance(last, dict) and last.get("time") == known.segment.records[-1].time
-        # A write after a trim would keep `raftctl undo` from restoring the log in place.
-        is_whole = (view.first_index or 0) <= known.segment.start
-        if view.epoch == known.epoch and is_same and is_whole and not has_more:
-            return replace(known, segment=known.segment.extended(entries), revision=view.revision, state=view.state)
+        # LookupError: it has no record. RaftdError: it was damaged, and may have been restored since.
+        with suppress(LookupError, RaftdError):
+            is_same = isinstance(last, dict) and last.get("time") == known.segment.records[-1].time
+            # A write after a trim would keep `raftctl undo` from restoring the log in place.
+            is_whole = (view.first_index or 0) <= known.segment.start
+            if view.epoch == known.epoch and is_same and is_whole and not has_more:
+                return replace(known, content=known.segment.extended(entries), revision=view.revision, state=view.state)
     view, _ = yield from answer_to(views.page(name, FIELDS, 1, None))
     if view is None:
         return Tail.absent(thread)
@@ -94,14 +101,14 @@ def read_tail(thread: str, known: Tail | None = None) -> Steps[Tail]:
         return replace(Tail.absent(thread), is_foreign=True)
     if view.next_index and not view.rows:
         raise _trimmed(thread, view.next_index - 1)
-    segment = Segment(thread)
+    segment: Segment | Fetched = Segment(thread)
     if view.rows:
         last = data_of(view.rows[0])
         if not (isinstance(last, dict) and isinstance(last.get("at"), int) and 0 <= last["at"] < view.next_index):
             raise damaged(thread, "its last entry is invalid")
         start = view.next_index - 1 - last["at"]
         entries = yield from read_entries(thread, view.epoch, start, view.next_index - 1)
-        segment = Segment(thread, start).extended([*entries, last])
+        segment = Fetched(thread, start, [*entries, last])
     return Tail(segment, view.revision, view.epoch, view.state)
 
 
