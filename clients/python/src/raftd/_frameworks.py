@@ -1,5 +1,6 @@
 """The releases of the agent frameworks that the adapters were tested with, and access to their frames."""
 
+import re
 import sys
 from collections.abc import Iterator
 from importlib import metadata
@@ -27,9 +28,18 @@ def module_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__"))
 
 
+def is_tested(package: str) -> bool:
+    versions = (*TESTED[package], _installed(package))
+    oldest, newest, installed = ([*map(int, re.findall(r"\d+", each))] for each in versions)
+    return oldest <= installed <= newest
+
+
+def _installed(package: str) -> str:
+    return next((each.version for each in metadata.distributions(name=package)), "(unknown version)")
+
+
 def unsupported(package: str, problem: object) -> RaftdError:
     """The error for a framework that does not behave as its adapter expects."""
-    installed = next((each.version for each in metadata.distributions(name=package)), "(unknown version)")
     oldest, newest = TESTED[package]
     advice = f"raftd was tested with {oldest} to {newest}. Install one of those, or upgrade raftd."
-    return RaftdError(f"{package} {installed}: {problem}. {advice}")
+    return RaftdError(f"{package} {_installed(package)}: {problem}. {advice}")

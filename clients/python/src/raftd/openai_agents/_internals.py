@@ -7,7 +7,7 @@ from typing import Any
 import agents
 from agents.memory import OpenAIResponsesCompactionSession, SessionABC
 
-from .._frameworks import call_stack, module_of, unsupported
+from .._frameworks import call_stack, is_tested, module_of, unsupported
 
 PACKAGE = "openai-agents"
 ENCRYPTION = "agents.extensions.memory.encrypt_session"
@@ -114,6 +114,13 @@ def calling_cipher() -> Any:
 def is_resumed_run() -> bool:
     """Within `add_items`: whether the runner continues a paused run. Several of its functions then have such a name."""
     return any(module_of(frame).startswith("agents.") and "resume" in frame.f_code.co_name for frame in call_stack())
+
+
+def is_caller_known() -> bool:
+    """Whether a miss of the last two counts. An untested release may call under another name, or in another task."""
+    packages = [name for frame in call_stack() if (name := module_of(frame).partition(".")[0]) != "raftd"]
+    is_application = bool(packages) and packages[0] != "asyncio" and "agents" not in packages
+    return is_application or is_tested(PACKAGE)
 
 
 def _compacts(frame: FrameType) -> bool:

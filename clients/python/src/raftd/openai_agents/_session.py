@@ -20,6 +20,7 @@ from agents.memory import (
 from .. import AsyncClient, AsyncReplies, Lease, Message, SessionChanged
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
+from .._frameworks import unsupported
 from .._lease import Claim
 from .._session_writes import changed
 from .._sessions import Entry, data_of, is_message
@@ -139,6 +140,8 @@ class RaftdSession(GuardedAdapter, SessionABC):
             await self._job_append(items)
         elif items and internals.is_resumed_run():
             await self._mutate(lambda log: _append_resumed(log, items))
+        elif items and self._may_resume(items) and not internals.is_caller_known():
+            await self._mutate(lambda log: _append_resumed(log, items, is_certain=False))
         elif items:
             await self._mutate(lambda log: log.write(append=items))
 
@@ -149,11 +152,14 @@ class RaftdSession(GuardedAdapter, SessionABC):
     async def pop_item(self) -> TResponseInputItem | None:
         """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
         cipher = internals.calling_cipher()
+        is_known = cipher or internals.is_caller_known()
 
         def check(entry: Entry) -> None:
             match entry.data:
                 case {"__enc__": 1, "payload": str(token)} if cipher:
                     cipher.extract_timestamp(token.encode(errors="replace"))
+                case {"__enc__": _} if not is_known:
+                    raise unsupported(internals.PACKAGE, f"session {self.name} cannot check the key of this pop")
 
         entry = await self._mutate(lambda log: log.pop(check))
         return None if entry is None else entry.data
@@ -171,6 +177,12 @@ class RaftdSession(GuardedAdapter, SessionABC):
     def close(self) -> Awaitable[None]:
         """Does nothing, since the client owns the connections. Awaiting it is optional, as the SDK's stores differ."""
         return _Closed()
+
+    def _may_resume(self, items: list[Any]) -> bool:
+        """Encryption hides the outputs of earlier calls, but a resumed run reads one more item than it then writes."""
+        if isinstance(items[0], dict) and "__enc__" in items[0]:
+            return self._basis.limit == len(items) + 1 != resolve_session_limit(None, self.session_settings)
+        return bool(orphans(items))
 
     async def _delete_log(self, log: Conversation) -> None:
         if self._basis.may_hide_items(log._head):
@@ -266,10 +278,12 @@ class RaftdSession(GuardedAdapter, SessionABC):
 internals.install_hooks(RaftdSession)
 
 
-async def _append_resumed(log: Conversation, items: list[Any]) -> None:
+async def _append_resumed(log: Conversation, items: list[Any], is_certain: bool = True) -> None:
     """Raises SessionChanged if the log is gone, or lacks a tool call whose output is among the items."""
     view = await log.load(None if orphans(items) else 0)
     if view is None or any(each in items for each in orphans([*view.data(), *items])):
+        if not is_certain:
+            raise unsupported(internals.PACKAGE, f"this write may resume a run whose history in {log.name} is gone")
         raise SessionChanged(
             f"write to session {log.name}: the conversation in which this run paused was deleted, has expired or was "
             "replaced. Nothing was changed: discard the run's state, and start a new run.",
