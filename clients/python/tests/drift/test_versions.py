@@ -51,6 +51,9 @@ def test_an_adapter(adapter, release, tmp_path):
     # A second step, so that no pin holds the framework back.
     wanted = [f"{name}=={TESTED[name][0]}" if release == "oldest" else name for name in packages]
     wanted += ["langchain", "langgraph-checkpoint-sqlite"] if adapter == "langgraph" else []
+    if (adapter, release) == ("langgraph", "oldest"):
+        # LangGraph allows later ones, which fail to import with it.
+        wanted.append(f"langgraph-prebuilt=={TESTED['langgraph'][0]}")
     uv("pip", "install", "--python", python, *wanted, *(["--upgrade"] if release == "newest" else []))
     version = "import importlib.metadata as m, sys; print({name: m.version(name) for name in sys.argv[1:]})"
     subprocess.run([python, "-c", version, *packages], check=True)

@@ -17,10 +17,13 @@ from langchain_core.tools import StructuredTool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, Send, interrupt
+from langgraph.version import __version__
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
 from replies import LONG
 
 DIRECT = "direct answer"
+IS_1_0 = __version__.startswith("1.0.")
+"""With any saver, it duplicates an input that START passes to a Send, and repeats a subgraph's whole last step."""
 
 
 def question_in(messages):
@@ -176,7 +179,10 @@ class Graph:
             return builder.add_edge(START, "a").compile()
         builder.add_node("b", self.node())
         if shape == "send":
-            return builder.add_conditional_edges(START, lambda state: [Send(each, state) for each in "ab"]).compile()
+            source = "first" if IS_1_0 else START
+            if IS_1_0:
+                builder.add_node(source, lambda _: None).add_edge(START, source)
+            return builder.add_conditional_edges(source, lambda state: [Send(each, state) for each in "ab"]).compile()
         return builder.add_edge(START, "a").add_edge("a" if shape == "sequence" else START, "b").compile()
 
 
@@ -196,10 +202,14 @@ class GraphChat(Chat):
     def replies(self):
         return thread_replies(self.client, self.name)
 
-    async def all_messages(self):
+    async def all_messages(self, omits_last_steps=False):
         """Of every checkpoint and finished task, in any subgraph."""
         found = []
+        namespaces = {""}
         async for saved in self.saver.alist(self.config):
+            if omits_last_steps and (namespace := saved.config["configurable"]["checkpoint_ns"]) not in namespaces:
+                namespaces.add(namespace)
+                continue
             found += [each for _, channel, value in saved.pending_writes if channel == "messages" for each in value]
         return convert_to_messages(found)
 
@@ -256,7 +266,7 @@ class GraphChat(Chat):
         ]
 
     async def stored_results(self):
-        return {each.name if each.type == "tool" else each.content for each in await self.all_messages()} - {""}
+        return {each.name if each.type == "tool" else each.content for each in await self.all_messages(IS_1_0)} - {""}
 
     def is_visible(self, tool):
         return tool not in self.graph.hidden

@@ -1,6 +1,7 @@
 """A graph passes a pause only for the decision on that pause. These tests need only the package `langgraph`."""
 
 import asyncio
+import re
 from contextlib import asynccontextmanager, suppress
 from functools import wraps
 from uuid import uuid4
@@ -11,6 +12,7 @@ from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, interrupt
 from raftd import AsyncClient, LeaseLost, NotFound, RaftdError
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
+from raftd.langgraph._internals import NO_TASK
 from replies import LONG, shown
 
 BEFORE, AFTER = {"interrupt_before": ["pay"]}, {"interrupt_after": ["plan"]}
@@ -225,3 +227,20 @@ async def test_an_answer_does_not_restart_a_deleted_thread(node):
     async with shop_at(node, "root", {}, [], InTask) as shop:
         with pytest.raises(NotFound, match="checkpoint to resume"):
             await shop.click(uuid4().hex, "yes")
+
+
+@in_loop
+async def test_an_unknown_format_of_interrupt_ids_names_the_versions(node, monkeypatch):
+    monkeypatch.setattr("raftd.langgraph._replies.commands.INTERRUPT_ID", re.compile("another format"))
+    async with shop_at(node, "root", {}, []) as shop:
+        shop.questions = ["Sure?"]
+        with pytest.raises(RaftdError, match=r"langgraph \d.* tested with"):
+            await shop.click(await shop.ask("5"), "yes")
+
+
+def test_a_command_is_stored_under_the_known_task_id():
+    graph = chain(ask=lambda _: [interrupt("First?"), interrupt("Second?")]).compile(saver := InMemorySaver())
+    config = {"configurable": {"thread_id": "t"}}
+    graph.invoke({"messages": []}, config)
+    graph.invoke(Command(resume="yes"), config)
+    assert [task for task, _, value in saver.get_tuple(config).pending_writes if value == "yes"] == [NO_TASK]
