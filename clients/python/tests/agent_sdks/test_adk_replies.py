@@ -150,6 +150,8 @@ async def test_a_stopped_text_keeps_the_transfer(node):
         await reply.stop()
         assert await status_of(job) == "stopped" and await chat.ask("Again") == ["Yes"]
         session = await chat.session()
+        # ADK records the cancellation if the job notices the stop before its lease is released.
+        session.events = [each for each in session.events if each.error_code != "INVOCATION_ABORTED"]
         assert texts(session)[-3:] == ["Wait", "Again", "Yes"]
         assert session.events[-3].custom_metadata["status"] == "stopped"
 
