@@ -117,6 +117,8 @@ class Graph:
         gate = random.choice([None, None, None, "middleware", "middleware", "before", "after"])
         kinds = ["plain", "plain", "plain", "agent", "model", "asks", "asks twice"]
         rounds = [random.choices(kinds, k=random.choice([1, 1, 2])) for _ in range(random.choice([1, 1, 1, 2]))]
+        if IS_1_0 and not is_root:
+            rounds = [each[:1] for each in rounds]
         if is_root and self.chance(0.25):
             rounds[-1] = ["direct"]
             self.has_results = True
