@@ -202,6 +202,20 @@ extension Target {
     }
 }
 
+let folders: [String: String] = [
+    "Sources/Core": "Replica ReplicaTypes StateMachine Chunks Links Members Diagnostics Etcd Bytes Invariants CCRC32C",
+    "Sources/Protocols": "HTTP API MCP EtcdAPI Page",
+    "Sources/IO": "Reactor Transport Storage Startup Console TLS HTTP2 CArguments CLibSSL CNGHTTP2 CWriteback",
+    "Sources/Formats": "Replay Backups Export EtcdImport",
+    "Sources/Programs": "raftd raftctl Load",
+    "Tests/Simulator": "Simulation History raftsim",
+]
+for (folder, names) in folders {
+    for target in package.targets where names.split(separator: " ").contains(target.name[...]) {
+        target.path = "\(folder)/\(target.name)"
+    }
+}
+
 // These targets wait until a core is idle, instead of delaying the longest chain of targets. The binaries then link
 // code that they do not use, so `scripts/build` asks for this only when it has no options.
 if Context.environment["RAFTD_BUILD_ORDER"] != nil {

@@ -32,7 +32,7 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Check that the tag is the version
         run: |
-          version=$(sed -n 's/.*current = "\(.*\)"/\1/p' Sources/StateMachine/Members/Version.swift)
+          version=$(sed -n 's/.*current = "\(.*\)"/\1/p' Sources/Core/StateMachine/Members/Version.swift)
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::the tag must be v$version" && exit 1; }
       - run: scripts/package --image --output dist
       - name: Save the image and the checksums

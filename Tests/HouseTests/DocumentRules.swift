@@ -50,7 +50,7 @@ import Testing
 
     @Test func theMapNamesEveryTargetAndDecision() throws {
         let map = try RepositoryFile(path: "docs/ARCHITECTURE.md").text
-        #expect(try Repository.names(in: "Sources").filter { !map.contains("`\($0)`") } == [])
+        #expect(try Repository.targets().filter { !map.contains("`\($0)`") } == [])
         #expect(try Repository.names(in: "docs/decisions").filter { !map.contains("(decisions/\($0))") } == [])
     }
 

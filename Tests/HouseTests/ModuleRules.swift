@@ -60,7 +60,7 @@ import Testing
     ]
 
     @Test func everyTargetHasARule() throws {
-        let targets = try Repository.names(in: "Sources")
+        let targets = try Repository.targets()
         #expect(!targets.isEmpty)
         #expect(targets.filter { Self.allowedImports[$0] == nil } == [])
     }
@@ -79,7 +79,7 @@ import Testing
         }
     }
 
-    /// `CommandLine` may find no arguments: `Sources/CArguments/arguments.c` tells why.
+    /// `CommandLine` may find no arguments: `Sources/IO/CArguments/arguments.c` tells why.
     @Test func argumentsComeFromC() throws {
         try expectNoViolation { _, code in
             code.lines.enumerated().filter { $0.element.contains("CommandLine.") }
@@ -144,6 +144,7 @@ func expectNoViolation(
 /// Every Swift file under `Sources`, read once for all rules.
 private enum Sources {
     static let all = Result {
-        try Repository.files(under: "Sources", extensions: ["swift"]).map { (file: $0, code: SwiftCode($0.text)) }
+        try ["Sources", "Tests/Simulator"].flatMap { try Repository.files(under: $0, extensions: ["swift"]) }
+            .map { (file: $0, code: SwiftCode($0.text)) }
     }
 }

@@ -30,6 +30,14 @@ enum Repository {
         }
     }
 
+    /// The folders that contain targets.
+    static let groups = ["Core", "Protocols", "IO", "Formats", "Programs"].map { "Sources/\($0)" } + ["Tests/Simulator"]
+
+    /// The names of the targets that are no tests.
+    static func targets() throws -> [String] {
+        try names(in: "Sources").filter { !groups.contains("Sources/\($0)") } + groups.flatMap(names)
+    }
+
     /// The Markdown a reader meets: at the root and under `docs`.
     static func documents() throws -> [RepositoryFile] {
         try names(in: ".").filter { $0.hasSuffix(".md") }.map(RepositoryFile.init(path:))
@@ -72,6 +80,9 @@ struct RepositoryFile {
         return lines
     }
 
-    /// For a file below `Sources` or `Tests`: the name of its target.
-    var target: String { String(path.split(separator: "/")[1]) }
+    /// For a file in one of `Repository.targets`: the name of its target.
+    var target: String {
+        let parts = path.split(separator: "/")
+        return String(parts[Repository.groups.contains("\(parts[0])/\(parts[1])") ? 2 : 1])
+    }
 }

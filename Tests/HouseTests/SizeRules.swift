@@ -3,15 +3,15 @@ import Testing
 /// `Replica` sees everything, so code tends to gather there. New concerns get a target of their own, like `Chunks`.
 @Suite struct SizeRules {
     @Test func theReplicaTargetDoesNotGrow() throws {
-        let files = try Repository.files(under: "Sources/Replica", extensions: ["swift"])
+        let files = try Repository.files(under: "Sources/Core/Replica", extensions: ["swift"])
         let lineCount = files.reduce(0) { $0 + $1.text.count(where: \.isNewline) }
-        #expect((1...7_600).contains(lineCount), "move a concern out of Sources/Replica")
+        #expect((1...7_600).contains(lineCount), "move a concern out of Sources/Core/Replica")
     }
 
     @Test func theReplicaClassGetsNoMoreMembers() throws {
         var stored = 0
         var others = 0
-        for file in try Repository.files(under: "Sources/Replica", extensions: ["swift"]) {
+        for file in try Repository.files(under: "Sources/Core/Replica", extensions: ["swift"]) {
             var isInReplica = false
             for line in SwiftCode(file.text).lines where !line.isEmpty {
                 let words = line.split { " :".contains($0) }

@@ -15,7 +15,7 @@ from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
 SOURCES = ["src", "tests", "../../examples/worker.js"]
-PAGE = sorted(map(str, (REPOSITORY / "Sources" / "Page" / "scripts").rglob("*.js")))
+PAGE = sorted(map(str, (REPOSITORY / "Sources/Protocols/Page/scripts").rglob("*.js")))
 CHAT = REPOSITORY / "examples" / "chat" / "index.html"
 
 

@@ -8,7 +8,7 @@ import unicodedata
 from itertools import groupby
 from pathlib import Path
 
-TARGET = Path(__file__).resolve().parents[2] / "Sources/StateMachine/Search/Decompositions.swift"
+TARGET = Path(__file__).resolve().parents[2] / "Sources/Core/StateMachine/Search/Decompositions.swift"
 HEAD = f'''// Generated from Unicode {unicodedata.unidata_version} by `scripts/lib/python -m decompositions`.
 
 /// The NFKD forms, which the standard library does not offer. Hangul syllables are computed instead.

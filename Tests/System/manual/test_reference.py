@@ -62,7 +62,7 @@ def test_a_limit_that_cannot_be_read_is_an_error(source):
 
 @pytest.fixture(scope="module")
 def server_files():
-    return read(REPOSITORY / "Sources", "[AHMNT]*/**/*.swift")
+    return read(REPOSITORY / "Sources", "[INP]*/**/*.swift")
 
 
 @pytest.fixture(scope="module")
@@ -95,7 +95,8 @@ def test_error_codes_and_their_descriptions_must_agree(server_files, openapi, ad
     ],
 )
 def test_routes_and_their_descriptions_must_agree(server_files, openapi, added, removed, complaint):
-    files = server_files | {"API/Routes.swift": server_files["API/Routes.swift"].replace(removed, "") + added}
+    path = "Protocols/API/Routes.swift"
+    files = server_files | {path: server_files[path].replace(removed, "") + added}
     with pytest.raises(SourceMismatch, match=re.escape(complaint)):
         route_sections(SwiftSources(files), openapi)
 

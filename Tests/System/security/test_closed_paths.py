@@ -49,7 +49,7 @@ def test_every_path_of_every_node_asks_for_a_token(secure):
 
 def test_every_call_of_etcds_gateway_asks_for_a_token(secure):
     """In etcd's words, unless it is refused to everybody. Clients ask for the members before they log in."""
-    table = (REPOSITORY / "Sources/EtcdAPI/EtcdMethods.swift").read_text()
+    table = (REPOSITORY / "Sources/Protocols/EtcdAPI/EtcdMethods.swift").read_text()
     calls = set(re.findall(r'"(watch|[a-z]+/[a-z/-]+)"', table))
     assert calls >= {"watch", "kv/range", "lease/keepalive", "maintenance/snapshot", "election/observe"}
     calls -= {"auth/authenticate", "auth/status", "cluster/member/list"}

@@ -62,7 +62,7 @@ def regions(simulator: Path, folder: Path) -> dict[str, list[tuple[int, bool]]]:
     tools = Path(paths["runtimeResourcePath"]).parents[1] / "bin"
     profile = folder / "all.profdata"
     subprocess.run([tools / "llvm-profdata", "merge", "-o", profile, *folder.glob("*.profraw")], check=True)
-    sources = [REPOSITORY / "Sources" / target for target in ("Raft", "Replica")]
+    sources = [REPOSITORY / "Sources" / target for target in ("Raft", "Core/Replica")]
     exported = subprocess.check_output(
         [tools / "llvm-cov", "export", "--skip-functions", simulator, f"--instr-profile={profile}", *sources]
     )

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-DOCUMENT = "API/OpenAPI/"
+DOCUMENT = "Protocols/API/OpenAPI/"
 """The folder under Sources from which /openapi.json is made."""
 
 

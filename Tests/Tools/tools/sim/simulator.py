@@ -54,7 +54,7 @@ class Simulator:
             if "VIOLATION" in line:
                 return line.split("VIOLATION: ", 1)[1]
         # An optimised program does not say which precondition was broken, but where.
-        if place := re.search(r"Sources/\S+\.swift:\d+", done.stderr):
+        if place := re.search(r"(?:Sources|Tests/Simulator)/\S+\.swift:\d+", done.stderr):
             return f"a precondition is broken at {place[0]}"
         return f"raftsim ended with status {done.returncode}: {done.stderr.strip().splitlines()[-1]}"
 

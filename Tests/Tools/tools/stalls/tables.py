@@ -24,7 +24,7 @@ EXEMPT = {
 def rows() -> list[str]:
     methods = re.findall(r'^\s*case "([\w/]+)"', _source("MCP/RequestHandler.swift"), re.MULTILINE)
     if not methods:
-        raise SystemExit("Sources/MCP/RequestHandler.swift: found no MCP methods")
+        raise SystemExit("Sources/Protocols/MCP/RequestHandler.swift: found no MCP methods")
     tools = _parse("MCP/Tools/Tools.swift", "Tool", r'"(\w+)"')
     return [
         *_routes(),
@@ -72,9 +72,9 @@ def _parse(path: str, constructor: str, arguments: str) -> list[re.Match[str]]:
     matches = list(re.finditer(rf"\b{constructor}\(\s*{arguments}", source))
     count = len(re.findall(rf"\b{constructor}\(", source))
     if not matches or len(matches) != count:
-        raise SystemExit(f"Sources/{path}: understood {len(matches)} of {count} rows; update {__file__}")
+        raise SystemExit(f"Sources/Protocols/{path}: understood {len(matches)} of {count} rows; update {__file__}")
     return matches
 
 
 def _source(path: str) -> str:
-    return (REPOSITORY / "Sources" / path).read_text()
+    return (REPOSITORY / "Sources/Protocols" / path).read_text()
