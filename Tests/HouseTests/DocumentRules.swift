@@ -50,8 +50,18 @@ import Testing
 
     @Test func theMapNamesEveryTargetAndDecision() throws {
         let map = try RepositoryFile(path: "docs/ARCHITECTURE.md").text
-        #expect(try Repository.targets().filter { !map.contains("`\($0)`") } == [])
-        #expect(try Repository.names(in: "docs/decisions").filter { !map.contains("(decisions/\($0))") } == [])
+        #expect(try LayeredTarget.all.get().map(\.name).filter { !map.contains("`\($0)`") } == [])
+        let index = try RepositoryFile(path: "docs/decisions/README.md").text
+        #expect(try Repository.names(in: "docs/decisions").filter { !index.contains("(\($0))") } == ["README.md"])
+    }
+
+    /// Also those in code spans and diagrams.
+    @Test func sourcePathsExist() throws {
+        for document in try Repository.documents() {
+            let paths = document.text.components(separatedBy: "Sources/").dropFirst()
+                .map { "Sources/" + $0.prefix { $0.isLetter || $0.isNumber || "/+.".contains($0) } }
+            #expect(paths.filter { !Repository.exists($0) } == [], "\(document.path)")
+        }
     }
 
     /// Its tables lead from file to file: `[name](path) | function`.
@@ -67,6 +77,7 @@ import Testing
 
     @Test func decisionsAreNumberedWithoutGaps() throws {
         let decisions = try Repository.files(under: "docs/decisions", extensions: ["md"])
+            .filter { !$0.path.hasSuffix("/README.md") }
         for (index, decision) in decisions.enumerated() {
             let number = "0000\(index + 1)".suffix(4)
             #expect(decision.path.hasPrefix("docs/decisions/\(number)-"))

@@ -2,8 +2,8 @@ import Testing
 
 /// Which target may import what: `docs/ARCHITECTURE.md` tells why.
 @Suite struct ModuleRules {
-    /// One line a folder under `Sources`. The pure ones name neither Glibc nor Foundation: they cannot do I/O.
-    static let allowedImports: [String: Set<String>] = [
+    /// Rules that are stricter than the target's `Layer`: it imports only these. A new target needs no line.
+    static let stricterImports: [String: Set<String>] = [
         "Bytes": ["CCRC32C"],
         "Raft": ["Bytes"],
         "Etcd": ["Bytes"],
@@ -17,23 +17,16 @@ import Testing
             "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Links", "Members",
         ],
         "HTTP": ["Bytes"],
-        "Page": [],
         "API": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],
         "MCP": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API"],
         "EtcdAPI": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "Etcd"],
         "Invariants": [],
         "History": ["Bytes"],
-        "CArguments": [],
-        "CCRC32C": [],
         "Console": ["Bytes", "CArguments", "Glibc"],
-        "CLibUV": [],
-        "CLibSSL": [],
         "TLS": ["CLibSSL", "Glibc"],
-        "CNGHTTP2": [],
         "HTTP2": ["Bytes", "CNGHTTP2"],
         "Reactor": ["Bytes", "CLibUV", "TLS", "Glibc", "Synchronization"],
         "Transport": ["Bytes", "HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
-        "CWriteback": [],
         "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
         "Startup": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Reactor", "Storage", "Console", "TLS",
@@ -59,16 +52,21 @@ import Testing
         "raftsim": ["Simulation", "Console", "Glibc"],
     ]
 
-    @Test func everyTargetHasARule() throws {
-        let targets = try Repository.targets()
-        #expect(!targets.isEmpty)
-        #expect(targets.filter { Self.allowedImports[$0] == nil } == [])
+    @Test func everyTargetIsInALayer() throws {
+        let targets = try LayeredTarget.all.get()
+        let known = Layer.allCases.map(\.rawValue) + targets.map(\.path)
+        #expect(try Repository.names(in: "Sources").filter { !known.contains("Sources/\($0)") } == [])
+        #expect(Set(Self.stricterImports.keys).subtracting(targets.map(\.name)) == [])
     }
 
     @Test func targetsImportOnlyWhatTheyMay() throws {
+        var allowed: [String: Set<String>] = [:]
+        for target in try LayeredTarget.all.get() {
+            let permitted = try target.permittedImports()
+            allowed[target.name] = permitted.intersection(Self.stricterImports[target.name] ?? permitted)
+        }
         try expectNoViolation { file, code in
-            let allowed = Self.allowedImports[file.target] ?? []
-            return code.imports.filter { !allowed.contains($0.value.module) }
+            code.imports.filter { allowed[file.target]?.contains($0.value.module) != true }
                 .map { ($0.line, "\(file.target) may not import \($0.value.module)") }
         }
     }
@@ -128,7 +126,7 @@ import Testing
     }
 }
 
-/// Judges every Swift file under `Sources` and reports all violations as `path:line: what`.
+/// Judges every Swift file of the product and the simulator and reports all violations as `path:line: what`.
 func expectNoViolation(
     sourceLocation: SourceLocation = #_sourceLocation,
     _ violations: (RepositoryFile, SwiftCode) -> [(line: Int, what: String)]
@@ -141,10 +139,10 @@ func expectNoViolation(
     #expect(found.isEmpty, "\(found.joined(separator: "\n"))", sourceLocation: sourceLocation)
 }
 
-/// Every Swift file under `Sources`, read once for all rules.
+/// Every Swift file of the product and the simulator, read once for all rules.
 private enum Sources {
     static let all = Result {
-        try ["Sources", "Tests/Simulator"].flatMap { try Repository.files(under: $0, extensions: ["swift"]) }
+        try ["Sources", Layer.simulator.rawValue].flatMap { try Repository.files(under: $0, extensions: ["swift"]) }
             .map { (file: $0, code: SwiftCode($0.text)) }
     }
 }

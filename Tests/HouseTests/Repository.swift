@@ -30,14 +30,6 @@ enum Repository {
         }
     }
 
-    /// The folders that contain targets.
-    static let groups = ["Core", "Protocols", "IO", "Formats", "Programs"].map { "Sources/\($0)" } + ["Tests/Simulator"]
-
-    /// The names of the targets that are no tests.
-    static func targets() throws -> [String] {
-        try names(in: "Sources").filter { !groups.contains("Sources/\($0)") } + groups.flatMap(names)
-    }
-
     /// The Markdown a reader meets: at the root and under `docs`.
     static func documents() throws -> [RepositoryFile] {
         try names(in: ".").filter { $0.hasSuffix(".md") }.map(RepositoryFile.init(path:))
@@ -80,9 +72,9 @@ struct RepositoryFile {
         return lines
     }
 
-    /// For a file in one of `Repository.targets`: the name of its target.
+    /// For a file of a `LayeredTarget`: the name of that target.
     var target: String {
         let parts = path.split(separator: "/")
-        return String(parts[Repository.groups.contains("\(parts[0])/\(parts[1])") ? 2 : 1])
+        return String(parts[Layer(rawValue: "\(parts[0])/\(parts[1])") == nil ? 1 : 2])
     }
 }
