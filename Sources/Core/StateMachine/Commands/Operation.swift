@@ -112,22 +112,6 @@ extension Operation {
         }
     }
 
-    /// The oldest disk format whose log may hold the operation. An older node would apply it differently.
-    public var requiredFormat: FormatFile.LogContents {
-        switch self {
-        case .token, .lease, .deleteAll: .tokens
-        case .underLease(_, _, let operation), .expiring(_, let operation): max(.tokens, operation.requiredFormat)
-        case .session(let command): command.requiredFormat
-        case .upgrade(let format): format
-        case .purge(.noteRemoval), .backup(.ship): .format9
-        case .purge: .format8
-        case .contents(.archive(let command, _)): command.needsFormat9 ? .format9 : .format8
-        case .contents, .etcd: .upgrades
-        case .backup, .publishSettings, .deleteSessions, .expireSessions: .backups
-        case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
-        }
-    }
-
     /// True if it is a command of a session log, under a lease or not.
     public var changesSessionLog: Bool {
         switch self {

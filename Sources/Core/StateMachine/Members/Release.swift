@@ -32,9 +32,6 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know tokens (``TokenCommand``).
     public static let withTokens = Release(0, 3)
 
-    /// The first whose nodes know session logs that are forked at a step, and entries with `meta` or an expected index.
-    public static let withForks = Release(0, 3)
-
     /// The first whose nodes know leases.
     public static let withLeases = Release(0, 3)
 
