@@ -309,6 +309,9 @@ import Tiers
         for flag in FlagName.allCases {
             #expect(help.contains("--\(flag.rawValue)"), "\(flag.rawValue)")
         }
+        // The compiler cannot see a flag that is declared without a `FlagName`. It would be accepted and ignored.
+        let declared = help.matches(of: /\n  --([a-z0-9-]+)/).map { String($0.1) }
+        #expect(declared.filter { FlagName(rawValue: $0) == nil } == ["check-config", "version"])
     }
 
     @Test func theVersionIsPrinted() {

@@ -34,33 +34,59 @@ struct DaemonFlags: SettingsCommand {
     @OptionGroup(title: "Timing") var timing: TimingFlags
     @OptionGroup(title: "Logs and configuration") var logging: LoggingFlags
 
-    var given: [FlagName: String?] {
-        [
-            .clusterPort: cluster.clusterPort, .nodeID: cluster.nodeID, .peers: Self.text(of: cluster.peers),
-            .join: cluster.join, .autoJoin: cluster.autoJoin ? "true" : nil, .replaceAfter: cluster.replaceAfter,
-            .expireLearnersAfter: cluster.expireLearnersAfter,
-            .joinAsLearner: cluster.joinAsLearner ? "true" : nil, .advertiseAddress: cluster.advertiseAddr,
-            .clusterHost: cluster.clusterHost, .metadataOnly: cluster.metadataOnly ? "true" : nil,
-            .httpPort: clients.httpPort, .ssePort: clients.ssePort, .httpHost: clients.httpHost,
-            .maxConnections: clients.maxConnections, .allowedHosts: Self.text(of: clients.allowedHosts),
-            .allowedOrigins: Self.text(of: clients.allowedOrigins), .sessionID: clients.sessionID,
-            .clusterCA: security.clusterCA, .clusterCert: security.clusterCert, .httpCert: security.httpCert,
-            .clientCA: security.clientCA, .progressInterval: timing.watchProgressInterval,
-            .requireTokens: security.requireTokens ? "true" : nil,
-            .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
-            .maxValueSize: storage.maxValueSize, .maxAppendSize: storage.maxAppendSize,
-            .maxHeapSize: storage.maxHeapSize, .maxSessionSize: storage.maxSessionSize, .purgeAfter: storage.purgeAfter,
-            .archiveAfter: storage.archiveAfter,
-            .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
-            .maxHistorySize: storage.maxHistorySize, .maxTxnOps: clients.maxTxnOps,
-            .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls),
-            .segmentSize: storage.segmentSize, .maxStateSize: storage.maxStateSize,
-            .snapshotEntries: storage.snapshotEntries, .heartbeatInterval: timing.heartbeatInterval,
-            .electionTimeoutMin: timing.electionTimeoutMin, .electionTimeoutMax: timing.electionTimeoutMax,
-            .leaderPriority: timing.leaderPriority, .leaderPlacement: timing.leaderPlacement,
-            .drainWait: timing.drainWait, .logLevel: logging.logLevel, .logFormat: logging.logFormat,
-            .maxFormat: storage.maxFormat, .config: logging.config,
-        ]
+    func given(_ flag: FlagName) -> String? {
+        switch flag {
+        case .clusterPort: cluster.clusterPort
+        case .nodeID: cluster.nodeID
+        case .peers: Self.text(of: cluster.peers)
+        case .join: cluster.join
+        case .autoJoin: cluster.autoJoin ? "true" : nil
+        case .replaceAfter: cluster.replaceAfter
+        case .expireLearnersAfter: cluster.expireLearnersAfter
+        case .joinAsLearner: cluster.joinAsLearner ? "true" : nil
+        case .advertiseAddress: cluster.advertiseAddr
+        case .clusterHost: cluster.clusterHost
+        case .metadataOnly: cluster.metadataOnly ? "true" : nil
+        case .httpPort: clients.httpPort
+        case .ssePort: clients.ssePort
+        case .httpHost: clients.httpHost
+        case .maxConnections: clients.maxConnections
+        case .allowedHosts: Self.text(of: clients.allowedHosts)
+        case .allowedOrigins: Self.text(of: clients.allowedOrigins)
+        case .sessionID: clients.sessionID
+        case .maxTxnOps: clients.maxTxnOps
+        case .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls)
+        case .clusterCA: security.clusterCA
+        case .clusterCert: security.clusterCert
+        case .httpCert: security.httpCert
+        case .clientCA: security.clientCA
+        case .requireTokens: security.requireTokens ? "true" : nil
+        case .insecure: security.insecure ? "true" : nil
+        case .sessionDBPath: storage.sessionDBPath
+        case .maxValueSize: storage.maxValueSize
+        case .maxAppendSize: storage.maxAppendSize
+        case .maxHeapSize: storage.maxHeapSize
+        case .maxSessionSize: storage.maxSessionSize
+        case .purgeAfter: storage.purgeAfter
+        case .archiveAfter: storage.archiveAfter
+        case .maxContentsSize: storage.maxContentsSize
+        case .sweepInterval: storage.sweepInterval
+        case .maxHistorySize: storage.maxHistorySize
+        case .segmentSize: storage.segmentSize
+        case .maxStateSize: storage.maxStateSize
+        case .snapshotEntries: storage.snapshotEntries
+        case .maxFormat: storage.maxFormat
+        case .progressInterval: timing.watchProgressInterval
+        case .heartbeatInterval: timing.heartbeatInterval
+        case .electionTimeoutMin: timing.electionTimeoutMin
+        case .electionTimeoutMax: timing.electionTimeoutMax
+        case .leaderPriority: timing.leaderPriority
+        case .leaderPlacement: timing.leaderPlacement
+        case .drainWait: timing.drainWait
+        case .logLevel: logging.logLevel
+        case .logFormat: logging.logFormat
+        case .config: logging.config
+        }
     }
 
     /// A list in one text; nil if the flag is not given.

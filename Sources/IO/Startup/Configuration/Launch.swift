@@ -15,8 +15,8 @@ public enum Launch: Sendable, Equatable {
 
 /// A command whose flags may also be set in the environment and a file.
 protocol SettingsCommand: ParsableCommand {
-    /// The flags on the command line; nil for those that are not there.
-    var given: [FlagName: String?] { get }
+    /// The value of a flag on the command line; nil if it is not there.
+    func given(_ flag: FlagName) -> String?
     /// The task that these settings give the process.
     /// - Throws: if one of them is invalid.
     func launch(_ settings: Settings) throws(StartFailure) -> Launch
@@ -41,7 +41,7 @@ extension Options {
             return .print(command.fullMessage(for: error, columns: 100))
         }
         do throws(StartFailure) {
-            let given = flags.given.compactMapValues { $0 }
+            let given: [FlagName: String] = FlagName.allCases.reduce(into: [:]) { $0[$1] = flags.given($1) }
             return try flags.launch(Settings(commandLine: given, surroundings))
         } catch {
             return .refuse(error)

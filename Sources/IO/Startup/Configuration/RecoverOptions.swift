@@ -60,8 +60,14 @@ struct RecoverFlags: SettingsCommand {
     @Option(help: "A JSON configuration file whose keys are flag names.", value: "file")
     var config: String?
 
-    var given: [FlagName: String?] {
-        [.sessionDBPath: sessionDBPath, .nodeID: nodeID, .advertiseAddress: advertiseAddr, .config: config]
+    func given(_ flag: FlagName) -> String? {
+        switch flag {
+        case .sessionDBPath: sessionDBPath
+        case .nodeID: nodeID
+        case .advertiseAddress: advertiseAddr
+        case .config: config
+        default: nil
+        }
     }
 
     func launch(_ settings: Settings) throws(StartFailure) -> Launch { .recover(try RecoverOptions(settings, self)) }
