@@ -1,5 +1,5 @@
 /// A node's relation to its cluster. Whether it is ready, which requests it rejects and what it advises follow from this.
-public enum Standing: Sendable, CaseIterable {
+public enum Standing: Sendable {
     /// It has no cluster, and may form one.
     case forming
     /// It has no cluster, and expects its data from an existing one.
@@ -17,7 +17,7 @@ public enum Standing: Sendable, CaseIterable {
     /// It belongs to a second cluster (decision 0052).
     case suspended
 
-    enum Event: CaseIterable {
+    enum Event {
         /// Its flags, its directory or its peers rule out a new cluster.
         case expectsCluster
         case foundLostDisk

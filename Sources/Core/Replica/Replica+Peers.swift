@@ -13,7 +13,9 @@ extension Replica {
             discover(now: now) { discovery.noteRejected(request.header, $0, now: now) }
             return refuse(.otherCluster, request, token: token)
         }
-        guard isFromAnother(request) else { return refuse(.otherInstance, request, token: token) }
+        guard request.isFromAnother(than: identity.instance) else {
+            return refuse(.otherInstance, request, token: token)
+        }
         if case .ping(let ping) = request.body { return answer(ping, request, token: token, now: now) }
         if let member = raft.configuration.member(of: request.header.sender.instance) {
             reachability.heard(address(of: member), now: now)
@@ -98,13 +100,6 @@ extension Replica {
             rejected entries from \(header.sender) that contradict committed ones. The logs have diverged, for example \
             because a data directory was copied or rolled back: back up every member before you replace any
             """)
-    }
-
-    /// False for a message that claims to come from this very instance: a mistake or a forgery. A hello is answered nevertheless, so that
-    /// a node that lists itself finds out.
-    private func isFromAnother(_ request: PeerRequest) -> Bool {
-        if case .hello = request.body { return true }
-        return request.header.sender.instance != identity.instance
     }
 
     /// The reason to refuse requests that another node forwards for its clients: it must be a bound member, and mean this very instance.
@@ -279,5 +274,14 @@ extension Replica {
             .ping, .linkCheck, .query:
             nil
         }
+    }
+}
+
+extension PeerRequest {
+    /// False for a message that claims to come from this very instance: a mistake or a forgery. A hello is answered nevertheless, so that
+    /// a node that lists itself finds out.
+    fileprivate func isFromAnother(than instance: InstanceID) -> Bool {
+        if case .hello = body { return true }
+        return header.sender.instance != instance
     }
 }

@@ -30,7 +30,7 @@ extension Replica {
         guard raft.isLeader else { return troubles }
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
         if let obstacle = confirmation.obstacle { troubles.append(.unconfirmed(identity.nodeID, reason: obstacle)) }
-        troubles += releaseTroubles
+        troubles += releaseChecks.troubles(in: raft.configuration)
         let percent = Int(
             100 * Double(admission.contentBytes - reclaimableBytes) / Double(max(1, admission.stateLimit)))
         if let reason = archiver.obstacle { troubles.append(.archivingStopped(reason: reason, isFull: percent >= 99)) }

@@ -188,7 +188,7 @@ public final class Replica {
         if wasLeader { expireSessions(now: now, wallClock: wallClock) }
         drivePurges(now: now, wallClock: wallClock)
         driveChunks(now: now, wallClock: wallClock)
-        resetFlowControl()
+        flowControl.beginTurn(leading: raft.isLeader ? raft.currentTerm : 0)
         proposeForwarded(now: now, wallClock: wallClock)
         reclaimForwards()
         routeWrites(now: now, wallClock: wallClock)
@@ -222,10 +222,10 @@ public final class Replica {
     private func nextDeadline(of ready: Ready, now: Instant) -> Instant {
         let own = min(
             requestDeadline(now: now), sealDeadline, snapshots.deadline(now: now),
-            snapshotTransferDeadline)
+            snapshotTransfers.deadline(timeoutMilliseconds: settings.snapshotTimeoutMilliseconds))
         let retried = min(
             storageDeadline, transferAttemptDeadline, publicationDeadline, membershipDeadline,
-            corruptionCheckDeadline, tokenDeadline, flowControl.deadline, chunks.deadline, history.deadline,
+            corruptionCheckDeadline, tokenKnowledge.deadline, flowControl.deadline, chunks.deadline, history.deadline,
             purge.deadline, archiver.deadline,
             isStopping ? .never : discovery.deadline(hasEntries: raft.log.lastIndex > 0, now: now),
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)

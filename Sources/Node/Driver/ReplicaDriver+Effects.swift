@@ -3,6 +3,7 @@ import Glibc
 import Raft
 import Reactor
 import Replica
+import StateMachine
 import Startup
 import Storage
 

@@ -97,14 +97,6 @@ extension Replica {
         refuseChange(.notFound, "there is no member \(name); the members are \(names)", now: now)
     }
 
-    /// The message for a change that would leave no majority.
-    func lackOfMajority(without request: AdminRequest, _ silent: [Member]) -> String {
-        """
-        without \(request.leaver ?? "it") no majority would be left: \(silent.map(\.name).joined(separator: ", ")) \
-        did not respond in time. Restart or remove them first
-        """
-    }
-
     // MARK: Replace
 
     // A member whose disk is lost: one entry removes the disk and keeps the place for an empty node of the same id. That node starts with the
@@ -169,5 +161,13 @@ extension AdminRequest {
         case .replace(_, let instance, _): configuration.isMember(instance)
         case .join, .transfer: false
         }
+    }
+
+    /// The message for a change that would leave no majority.
+    func lackOfMajority(silent: [Member]) -> String {
+        """
+        without \(leaver ?? "it") no majority would be left: \(silent.map(\.name).joined(separator: ", ")) \
+        did not respond in time. Restart or remove them first
+        """
     }
 }

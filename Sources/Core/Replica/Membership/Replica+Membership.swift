@@ -228,7 +228,7 @@ extension Replica {
         guard let change = membership.current, change.step == .proving else { return }
         switch result {
         case .appended(let position): membership.current?.step = .committing(position)
-        case .unproven(let silent): refuseChange(.conflict, lackOfMajority(without: change.request, silent), now: now)
+        case .unproven(let silent): refuseChange(.conflict, change.request.lackOfMajority(silent: silent), now: now)
         // A transfer has cancelled it: it is tried again when the engine is free.
         case nil: if !raft.isProvingQuorum { membership.current?.step = .waiting }
         }

@@ -33,6 +33,10 @@ struct VoterAudit {
     var nextCheck: Instant = .zero
     /// The result of the last check, which heartbeats carry.
     var faultTolerance: Int = 0
+
+    func record(of voter: Member, in current: LogPosition) -> Record? {
+        epoch == current ? voter.instance.flatMap { records[$0] } : nil
+    }
 }
 
 extension Replica {
@@ -44,7 +48,7 @@ extension Replica {
         var complete: Int = 0
         var lacking: [String] = []
         for voter in raft.configuration.voters {
-            let record: VoterAudit.Record? = auditRecord(of: voter)
+            let record: VoterAudit.Record? = audit.record(of: voter, in: auditEpoch)
             if let shortfall = logShortfall(of: voter, record, now: now) {
                 result.shortfalls[voter.name] = shortfall
                 continue
@@ -93,10 +97,6 @@ extension Replica {
     }
 
     private var auditEpoch: LogPosition { LogPosition(index: raft.configurationIndex, term: raft.currentTerm) }
-
-    private func auditRecord(of voter: Member) -> VoterAudit.Record? {
-        audit.epoch == auditEpoch ? voter.instance.flatMap { audit.records[$0] } : nil
-    }
 
     // MARK: The audit
 

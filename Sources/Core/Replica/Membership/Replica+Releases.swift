@@ -21,6 +21,12 @@ struct ReleaseChecks {
     func release(of instance: InstanceID) -> Release? {
         if case .told(let release) = states[instance]?.state { release } else { nil }
     }
+
+    /// The nodes that are too old for the places at which they wait.
+    func troubles(in configuration: Configuration) -> [Trouble] {
+        guard !refused.isEmpty else { return [] }
+        return configuration.members.filter { $0.instance == nil }.compactMap { refused[$0.number] }
+    }
 }
 
 extension Replica {
@@ -81,11 +87,5 @@ extension Replica {
             releaseChecks.refused[number] = trouble
             return false
         }
-    }
-
-    /// The nodes that are too old for the places at which they wait.
-    var releaseTroubles: [Trouble] {
-        guard !releaseChecks.refused.isEmpty else { return [] }
-        return raft.configuration.members.filter { $0.instance == nil }.compactMap { releaseChecks.refused[$0.number] }
     }
 }

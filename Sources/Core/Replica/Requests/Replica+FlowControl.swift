@@ -24,15 +24,15 @@ struct FlowControl {
     var deadline = Instant.never
     /// The time of the next look at who lags.
     var nextLook = Instant.zero
+
+    /// - Parameter term: the term in which this node leads; 0 if it does not.
+    mutating func beginTurn(leading term: Term) {
+        (room, deadline) = (nil, .never)
+        window.follow(term: term)
+    }
 }
 
 extension Replica {
-    /// Begins a turn.
-    func resetFlowControl() {
-        (flowControl.room, flowControl.deadline) = (nil, .never)
-        flowControl.window.follow(term: raft.isLeader ? raft.currentTerm : 0)
-    }
-
     /// Tells whether a write may be appended now.
     /// - Parameter since: the time at which it began to wait.
     func flow(_ byteCount: Int, since: Instant, isForwarded: Bool, now: Instant) -> FlowControl.Verdict {

@@ -39,6 +39,11 @@ struct TokenKnowledge {
 
     /// The state holds all that was acknowledged up to that time.
     mutating func confirm(at time: Instant) { end = max(end, time.advanced(byMilliseconds: Self.validityMilliseconds)) }
+
+    /// The time at which `settleTokens` is due without another input; in the past if a heartbeat is wanted.
+    var deadline: Instant {
+        wantsRound ? .zero : held.reduce(Instant.never) { min($0, $1.until) }
+    }
 }
 
 extension Replica {
@@ -82,10 +87,5 @@ extension Replica {
 
     private func isKnownByAll(_ revision: LogIndex) -> Bool {
         raft.isLeader && raft.progress.allSatisfy { $0.instance == nil || $0.knownCommit >= revision }
-    }
-
-    /// The time at which `settleTokens` is due without another input; in the past if a heartbeat is wanted.
-    var tokenDeadline: Instant {
-        tokenKnowledge.wantsRound ? .zero : tokenKnowledge.held.reduce(Instant.never) { min($0, $1.until) }
     }
 }

@@ -115,10 +115,6 @@ extension Replica {
         }
     }
 
-    var snapshotTransferDeadline: Instant {
-        snapshotTransfers.deadline(timeoutMilliseconds: settings.snapshotTimeoutMilliseconds)
-    }
-
     private func giveUp(_ transfer: SnapshotTransfer, _ reason: String, now: Instant) {
         snapshotTransfers.end(transfer.member)
         let name = raft.configuration[transfer.member]?.name ?? "member \(transfer.member)"

@@ -1,4 +1,5 @@
 public import Raft
+public import StateMachine
 
 /// The work that a replica hands out. The owner performs effects in order and decides nothing itself.
 public enum Effect: Sendable {

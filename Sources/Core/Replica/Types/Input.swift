@@ -1,5 +1,5 @@
 public import Raft
-import StateMachine
+public import StateMachine
 
 /// Everything that reaches a replica from outside.
 public enum Input: Sendable {

@@ -1,5 +1,4 @@
 public import Raft
-public import StateMachine
 
 /// The writing of a snapshot of this node's own state, as lists of disk operations. A worker takes one list after the other, so that
 /// nothing is encoded early and other work may come between. The file gets its name once it is whole and synced.
