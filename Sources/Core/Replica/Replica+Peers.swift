@@ -20,6 +20,11 @@ extension Replica {
         if let member = raft.configuration.member(of: request.header.sender.instance) {
             reachability.heard(address(of: member), now: now)
         }
+        dispatch(request, token: token, now: now)
+    }
+
+    /// Passes a request from another node of this cluster to the part that serves it.
+    private func dispatch(_ request: PeerRequest, token: UInt64, now: Instant) {
         switch request.body {
         case .invite, .ping, .suspend, .joinCheck: break
         case .hello(let hello):
@@ -131,32 +136,28 @@ extension Replica {
     }
 
     func handlePeerResponse(_ response: PeerResponse, context: SendContext, now: Instant) {
+        switch context {
         // A node that is to join may belong to another cluster, and then the operator must know.
-        if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
-        if case .invite(let number) = context {
+        case .dial(let number): return dialAnswered(number, response, now: now)
+        case .invite(let number):
             if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
             return dialAnswered(number, response, now: now)
-        }
-        if case .query(let query) = context {
-            return discover(now: now) { discovery.ended(query, .response(response), $0) }
-        }
-        if case .reminder = context { return }
-        if case .linkCheck(let instance) = context { return links.checkEnded(of: instance, failure: nil, now: now) }
-        if case .ping(let instance, let number, let time) = context {
+        case .query(let query): return discover(now: now) { discovery.ended(query, .response(response), $0) }
+        case .reminder: return
+        case .linkCheck(let instance): return links.checkEnded(of: instance, failure: nil, now: now)
+        case .ping(let instance, let number, let time):
             if response.body == .refused(.removed) {
                 raft.step(.dismissed(number), now: now)
                 admission.basis = nil
             }
             return pingEnded(of: instance, response, sentAt: time, now: now)
-        }
-        if case .refused(let refusal) = response.body, case .consensus(let number) = context,
-            let member = raft.configuration[number]
-        {
+        case .consensus(let number):
+            guard case .refused(let refusal) = response.body, let member = raft.configuration[number] else { break }
             noteResponder(response, at: member, now: now)
             if refusal == .otherCluster { remindIfMember(member, response.header, now: now) }
-        }
-        if case .discovery(.greeting(let address)) = context {
+        case .discovery(.greeting(let address)):
             return discover(now: now) { discovery.greetingAnswered(response.header, at: address, $0, now: now) }
+        default: break
         }
         if case .refused(.wiped) = response.body { reportWiped(to: response.header.sender) }
         guard !discovery.isForeign(response.header, to: raft.clusterID) else {

@@ -171,10 +171,28 @@ public final class Replica {
         guard needsFlush else { return effects }
         needsFlush = false
         budget?.begin("replication")
+        updateConditions(now: now, wallClock: wallClock)
+        driveMaintenance(now: now, wallClock: wallClock)
+        routeRequests(now: now, wallClock: wallClock)
+        let ready = raft.takeReady(now: now)
+        process(ready, now: now)
+        concludeTurn(now: now)
+        deadline = nextDeadline(of: ready, now: now)
+        return effects
+    }
+
+    /// Tells the engine the condition of the disk, the links and the members. First, since that decides who may lead.
+    private func updateConditions(now: Instant, wallClock: UInt64) {
         watchStorage(now: now)
         driveLinks(now: now, wallClock: wallClock)
         noteCorruptMembers(now: now)
         noteLaggingMembers(now: now)
+    }
+
+    /// Runs the node's own work. Before the requests: it queues writes that are routed with them, and a leadership
+    /// transfer that it starts holds them back.
+    private func driveMaintenance(now: Instant, wallClock: UInt64) {
+        assert(raft.corrupt == stateMachine.comparison.corruptMembers, "the engine may choose a corrupt successor")
         driveLeadershipTransfer(now: now)
         driveSnapshotTransfers(now: now)
         if discovery.isDue(now: now) { discover(now: now) { discovery.drive($0, now: now) } }
@@ -188,12 +206,21 @@ public final class Replica {
         if wasLeader { expireSessions(now: now, wallClock: wallClock) }
         drivePurges(now: now, wallClock: wallClock)
         driveChunks(now: now, wallClock: wallClock)
+    }
+
+    /// Passes the waiting requests to the engine or the leader. Last before `takeReady`, so that all share one batch.
+    private func routeRequests(now: Instant, wallClock: UInt64) {
         flowControl.beginTurn(leading: raft.isLeader ? raft.currentTerm : 0)
         proposeForwarded(now: now, wallClock: wallClock)
         reclaimForwards()
         routeWrites(now: now, wallClock: wallClock)
         routeReads(now: now)
-        let ready = raft.takeReady(now: now)
+    }
+
+    /// Executes the engine's work. Messages go before `apply`, so that peers get them first; responses come after it,
+    /// since they read the state.
+    private func process(_ ready: Ready, now: Instant) {
+        assert(ready.proposed.count == proposals.proposed.count, "a proposal would get the index of another")
         noteProposed(ready.proposed, now: now)
         emit(disk.add(ready))
         apply(ready.committed, now: now)
@@ -206,6 +233,11 @@ public final class Replica {
         settleTokens(now: now)
         for read in ready.logReads { startLogRead(read, now: now) }
         startSnapshotTransfers(to: ready.snapshotsNeeded, now: now)
+    }
+
+    /// Updates what follows from the applied state, and starts the disk. Last, so that one log job takes the whole turn.
+    private func concludeTurn(now: Instant) {
+        assert(proposals.proposed.isEmpty, "a command was proposed too late for this turn's batch")
         makeSnapshot(now: now)
         settleStateLimit()
         auditVoters(now: now)
@@ -215,8 +247,6 @@ public final class Replica {
         recordConfiguration()
         startDiskJobs(now: now)
         reportChanges(now: now)
-        deadline = nextDeadline(of: ready, now: now)
-        return effects
     }
 
     private func nextDeadline(of ready: Ready, now: Instant) -> Instant {
