@@ -56,19 +56,7 @@ extension Repository {
             let storedSize: UInt64? = try store.list(.snapshots)["\(id)"]
             try checkNotPruned(id)
             guard storedSize == snapshot.size else { throw notStored(id, in: .snapshots) }
-            // discarded: unreadable older backups must not prevent a new one, which then begins a timeline
-            let own: Catalog? = try? catalog(indexes: [:]) { $0.cluster == id.cluster }
-            let chain: UInt64? = outline.backups.shipping?.latest.chain
-            let log = LogListing(lists: lists.filter { $0.name.cluster == id.cluster })
-            var origin = BackupOrigin(outline)
-            Inventory(of: id.cluster, own ?? .empty, log).place(&origin, of: id, chain: chain, after: earlier)
-            manifest = BackupManifest(
-                id: id, keyCount: UInt64(outline.keyCount), heapCount: UInt64(outline.heapCount),
-                snapshotSize: snapshot.size,
-                contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest),
-                sessionCount: UInt64(outline.sessionCount), members: outline.members,
-                timeline: own?.timeline(for: id, after: earlier) ?? id.time, missingChunks: missing, chain: chain,
-                origin: origin)
+            manifest = makeManifest(id, snapshot, chunks, missing: missing, after: earlier, lists)
         } catch {
             // discarded: a prune removes what is left
             try? removeBackups(announced)
@@ -78,6 +66,28 @@ extension Repository {
         try write(manifest.encoded, of: manifest.id, in: .backups)
         try checkNotPruned(manifest.id)
         return (manifest, uploadedBytes)
+    }
+
+    /// Describes a backup, and places it in its cluster's history.
+    /// - Parameter earlier: the finished backups. Like `lists`, they were listed before the snapshot was taken.
+    private func makeManifest(
+        _ id: BackupID, _ snapshot: ReceivedSnapshot, _ chunks: [Chunk], missing: Set<Chunk.ID>,
+        after earlier: Set<BackupID>, _ lists: [SegmentList]
+    ) -> BackupManifest {
+        let outline = snapshot.outline
+        // discarded: unreadable older backups must not prevent a new one, which then begins a timeline
+        let own: Catalog? = try? catalog(indexes: [:]) { $0.cluster == id.cluster }
+        let chain: UInt64? = outline.backups.shipping?.latest.chain
+        let log = LogListing(lists: lists.filter { $0.name.cluster == id.cluster })
+        var origin = BackupOrigin(outline)
+        Inventory(of: id.cluster, own ?? .empty, log).place(&origin, of: id, chain: chain, after: earlier)
+        return BackupManifest(
+            id: id, keyCount: UInt64(outline.keyCount), heapCount: UInt64(outline.heapCount),
+            snapshotSize: snapshot.size,
+            contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest),
+            sessionCount: UInt64(outline.sessionCount), members: outline.members,
+            timeline: own?.timeline(for: id, after: earlier) ?? id.time, missingChunks: missing, chain: chain,
+            origin: origin)
     }
 
     /// Writes an object and reads it back.

@@ -33,42 +33,92 @@ extension Repository {
         isDryRun: Bool = false
     ) throws -> PruneResult {
         progress("listing \(location)")
-        // In the reverse of the order in which a backup writes, so that all parts of a listed object's backup are
-        // listed.
-        let manifests: Listing = try store.list(.backups)
-        let snapshots: Listing = try store.list(.snapshots)
-        let lists: [String: [String]] = try deletionLists()
-        let chunks: Listing = try store.list(.chunks)
-        let indexes: Listing = try store.list(.indexes)
+        let found = try Survey(of: self)
+        let plan = try planPrune(retention, of: selection, history: history, sparing: spared, now: now, found)
+        let expired: Set<BackupID> = plan.expired
+        let finished: [BackupID] = found.catalog.finished.map(\.id)
+        let kept: Set<BackupID> = Set(finished).subtracting(expired)
 
-        let stored: Set<ChunkObject> = ChunkObject.all(in: chunks)
-        let listed: Set<BackupID> = BackupID.finished(in: manifests)
-        let catalog = try catalog(finished: listed, indexes: indexes)
-        let inventories: [Inventory] = try inventories(catalog)
-        let affected: [Inventory] = inventories.filter { selection.includes($0.cluster) }
+        let (unused, examined) = try findGarbage(among: found.stored, found.indexes, kept: kept, expired: expired)
+
+        if !isDryRun {
+            let present: Set<BackupID> = BackupID.all(in: found.snapshots).union(BackupID.all(in: found.manifests))
+            let orphans: Set<BackupID> = present.subtracting(finished).subtracting(BackupID.all(in: found.indexes))
+            precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
+            try removeBackups(expired.union(orphans).map(\.description))
+        }
+        // Every inventory has the listing of the whole folder, if its cluster has a log.
+        let segments: Listing = try found.inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
+        // Before the chunks, whose removal needs space for a deletion list.
+        let logObjects: Listing = try removeLog(segments, isDryRun: isDryRun, where: plan.isLogExpired)
+        let garbage: Listing = isDryRun ? unused : try removeChunks(unused, unlessInIndexesExcept: examined)
+        if !isDryRun {
+            try removeSpentLists(found.lists, remainingChunks: Set(found.stored.map(\.name)).subtracting(garbage.keys))
+            try removeTemporaryFiles(
+                [
+                    .backups: found.manifests, .snapshots: found.snapshots, .chunks: found.chunks,
+                    .indexes: found.indexes,
+                ],
+                running: found.catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
+            if !found.catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
+        }
+        return PruneResult(
+            kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
+            chunkBytes: garbage.values.reduce(0, +), logObjects: logObjects,
+            protected: finished.filter(plan.protected.contains), inventories: found.inventories)
+    }
+
+    /// The repository's objects at the start of a prune.
+    private struct Survey {
+        let manifests, snapshots, chunks, indexes: Listing
+        let lists: [String: [String]]
+        let stored: Set<ChunkObject>
+        let catalog: Catalog
+        let inventories: [Inventory]
+
+        /// Lists in the reverse of the order in which a backup writes, so that all parts of a listed object's backup
+        /// are listed.
+        init(of repository: Repository) throws {
+            manifests = try repository.store.list(.backups)
+            snapshots = try repository.store.list(.snapshots)
+            lists = try repository.deletionLists()
+            chunks = try repository.store.list(.chunks)
+            indexes = try repository.store.list(.indexes)
+            stored = ChunkObject.all(in: chunks)
+            catalog = try repository.catalog(finished: BackupID.finished(in: manifests), indexes: indexes)
+            inventories = try repository.inventories(catalog)
+        }
+    }
+
+    private func planPrune(
+        _ retention: Retention?, of selection: BackupSelection, history: UInt64?, sparing spared: BackupID?,
+        now: UInt64, _ found: Survey
+    ) throws -> PrunePlan {
+        let listed: Set<BackupID> = BackupID.finished(in: found.manifests)
+        let affected: [Inventory] = found.inventories.filter { selection.includes($0.cluster) }
         // A cluster can have a log before its first backup.
         let hasTarget: Bool = retention == nil && !affected.isEmpty
-        if listed.isEmpty, indexes.isEmpty, !hasTarget { try store.checkIsEmpty() }
-        let candidates: [StoredBackup] = retention == nil ? catalog.all : catalog.finished
+        if listed.isEmpty, found.indexes.isEmpty, !hasTarget { try store.checkIsEmpty() }
+        let candidates: [StoredBackup] = retention == nil ? found.catalog.all : found.catalog.finished
         // It is no error if another prune has removed the selected backups since they were listed.
         let selected =
             listed.contains(where: selection.includes) || hasTarget
             ? candidates.filter { selection.includes($0.id) } : try selection.all(of: candidates, in: location)
-        let plan: PrunePlan =
-            if let retention {
-                try PrunePlan(
-                    retention, catalog.all.filter { selection.includes($0.id.cluster) }, affected, own: spared, now: now
-                ) { expired, protected in
-                    try fallbacks(
-                        among: selected.filter { !protected.contains($0.id) }, expired: expired, snapshots, stored)
-                }
-            } else {
-                try PrunePlan(removing: history, of: affected, backups: selected, in: location)
-            }
-        let expired: Set<BackupID> = plan.expired
-        let finished: [BackupID] = catalog.finished.map(\.id)
-        let kept: Set<BackupID> = Set(finished).subtracting(expired)
+        guard let retention else {
+            return try PrunePlan(removing: history, of: affected, backups: selected, in: location)
+        }
+        return try PrunePlan(
+            retention, found.catalog.all.filter { selection.includes($0.id.cluster) }, affected, own: spared, now: now
+        ) { expired, protected in
+            try fallbacks(
+                among: selected.filter { !protected.contains($0.id) }, expired: expired, found.snapshots, found.stored)
+        }
+    }
 
+    /// - Returns: the chunk objects that no remaining backup needs, and the backups whose indexes were read.
+    private func findGarbage(
+        among stored: Set<ChunkObject>, _ indexes: Listing, kept: Set<BackupID>, expired: Set<BackupID>
+    ) throws -> (Listing, examined: Set<BackupID>) {
         var garbage: [String: UInt64] = Listing(uniqueKeysWithValues: stored.map { ($0.name, UInt64($0.chunk.size)) })
         var needed: Set<ChunkObject> = []
         let examined: Set<BackupID> = try readIndexes(indexes, except: expired, into: &needed)
@@ -77,29 +127,7 @@ extension Repository {
         // Another copy replaces a missing object.
         let lost: Set<Chunk> = Set(needed.subtracting(stored).map(\.chunk))
         for object in stored where lost.contains(object.chunk) { garbage[object.name] = nil }
-
-        if !isDryRun {
-            let present: Set<BackupID> = BackupID.all(in: snapshots).union(BackupID.all(in: manifests))
-            let orphans: Set<BackupID> = present.subtracting(finished).subtracting(BackupID.all(in: indexes))
-            precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
-            try removeBackups(expired.union(orphans).map(\.description))
-        }
-        // Every inventory has the listing of the whole folder, if its cluster has a log.
-        let segments: Listing = try inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
-        // Before the chunks, whose removal needs space for a deletion list.
-        let logObjects: Listing = try removeLog(segments, isDryRun: isDryRun, where: plan.isLogExpired)
-        if !isDryRun {
-            garbage = try removeChunks(garbage, unlessInIndexesExcept: examined)
-            try removeSpentLists(lists, remainingChunks: Set(stored.map(\.name)).subtracting(garbage.keys))
-            try removeTemporaryFiles(
-                [.backups: manifests, .snapshots: snapshots, .chunks: chunks, .indexes: indexes],
-                running: catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
-            if !catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
-        }
-        return PruneResult(
-            kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
-            chunkBytes: garbage.values.reduce(0, +), logObjects: logObjects,
-            protected: finished.filter(plan.protected.contains), inventories: inventories)
+        return (garbage, examined)
     }
 
     /// The names of the objects in each deletion list.
