@@ -11,7 +11,7 @@ public struct LargeFile: Sendable {
     public init?(_ path: String) {
         // discarded: it is then removed at once
         guard let file = try? OpenFile(path, fullPath: path, flags: O_WRONLY | O_NOFOLLOW),
-            lseek(file.descriptor, 0, SEEK_END) > 8 * Self.sliceBytes
+            lseek(file.descriptor, 0, SEEK_END) > 2 * Self.sliceBytes
         else { return nil }
         self.file = file
     }
@@ -20,7 +20,7 @@ public struct LargeFile: Sendable {
     /// - Returns: true if more remains to be freed.
     public func freeSlice() -> Bool {
         var status = stat()
-        guard fstat(file.descriptor, &status) == 0, status.st_nlink == 0 else { return false }
+        guard fstat(file.descriptor, &status) == 0, status.st_nlink == 0, status.st_size > 0 else { return false }
         let size = max(0, status.st_size - Self.sliceBytes)
         return ftruncate(file.descriptor, size) == 0 && fsync(file.descriptor) == 0 && size > 0
     }

@@ -15,46 +15,78 @@ extension DiskRunner {
         case failed(DiskFailure)
     }
 
+    /// The result of one slice of a large job.
+    enum Slice<Outcome: Sendable>: Sendable {
+        /// The job continues. The cost is in bytes written.
+        case more(cost: Int)
+        case last(Outcome)
+    }
+
+    /// The interval at which a paused job checks whether it may continue.
+    private static let pollMilliseconds: UInt64 = 10
+    /// Each takes a file descriptor until it is freed. Further files of the same job are freed at once.
+    private static let maximumLargeFiles: Int = 16
+
     /// Writes a snapshot in slices, between which other jobs may use the disk.
     func write(_ writer: SnapshotWriter, completion: @escaping (SnapshotOutcome) -> Void) {
-        step(SnapshotWriting(writer, with: executor(for: .bulk)), completion)
-    }
-
-    private func step(_ writing: SnapshotWriting, _ completion: @escaping (SnapshotOutcome) -> Void) {
-        throttle.schedule { [self] in
-            worker.submit(.bulk) {
-                writing.step()
-            } completion: { [self] outcome in
-                guard let outcome else { return step(writing, completion) }
-                switch outcome {
-                case .written: snapshots.written += 1
-                case .stalled: stalls += 1
-                case .failed: break
-                }
-                completion(outcome)
+        let writing = SnapshotWriting(writer, with: executor(for: .bulk))
+        runPaced(writing.step) { [self] outcome in
+            switch outcome {
+            case .written: snapshots.written += 1
+            case .stalled: stalls += 1
+            case .failed: break
             }
+            completion(outcome)
         }
     }
 
-    /// Removes a snapshot, and completes once its blocks are free.
-    func removeSnapshot(at path: String, by operations: [DiskOperation], completion: @escaping (DiskOutcome) -> Void) {
-        worker.submit(.side) { [image, executor = executor(for: .side)] in
-            (LargeFile("\(image.directory)/\(path)"), executor.perform(operations))
-        } completion: { [self] file, outcome in
+    /// Performs a job of the side class. If it removes large files, it completes once their blocks are free.
+    func performSideJob(_ operations: [DiskOperation], completion: @escaping (DiskOutcome) -> Void) {
+        worker.submit(.side) { [image, executor = executor(for: .side)] () -> ([LargeFile], DiskOutcome) in
+            var files: [LargeFile] = []
+            for case .remove(let path) in operations.prefix(Self.maximumLargeFiles) {
+                if let file = LargeFile("\(image.directory)/\(path)") { files.append(file) }
+            }
+            return (files, executor.perform(operations))
+        } completion: { [self] files, outcome in
             if case .stalled = outcome { stalls += 1 }
-            guard let file, case .done = outcome else { return completion(outcome) }
-            free(file) { completion(outcome) }
+            guard !files.isEmpty, case .done = outcome else { return completion(outcome) }
+            // Freeing a slice delays the log about as long as writing 2 MiB does.
+            runPaced(
+                { files.contains { $0.freeSlice() } ? .more(cost: 2 << 20) : .last(outcome) }, completion: completion)
         }
     }
 
-    private func free(_ file: LargeFile, then completion: @escaping () -> Void) {
-        throttle.schedule { [self] in
-            worker.submit(.bulk) {
-                file.freeSlice()
-            } completion: { [self] hasMore in
-                if hasMore { free(file, then: completion) } else { completion() }
+    /// Runs the slices of a job on the bulk worker. It runs at full speed while it is urgent, or the log is idle.
+    private func runPaced<Outcome>(
+        _ slice: @escaping @Sendable () -> Slice<Outcome>, completion: @escaping (Outcome) -> Void
+    ) {
+        var pace = CompactionPace(logBytes: logBytes, now: loop.nowNanoseconds / 1_000_000)
+        var timer: Timer?
+        func step() {
+            let now = loop.nowNanoseconds
+            guard
+                !contention.isLogInUse(now: now) || isCompactionUrgent()
+                    || pace.mayContinue(isOwnTurn: isCompactionTurn(), logBytes: logBytes, now: now / 1_000_000)
+            else {
+                timer?.start(afterMilliseconds: Self.pollMilliseconds)
+                return
+            }
+            throttle.schedule { [worker] in
+                worker.submit(.bulk, slice) { result in
+                    switch result {
+                    case .more(let cost):
+                        pace.note(cost)
+                        step()
+                    case .last(let outcome):
+                        timer.take()?.close()
+                        completion(outcome)
+                    }
+                }
             }
         }
+        timer = Timer(on: loop, step)
+        step()
     }
 
     /// Reads and verifies a snapshot.
@@ -98,20 +130,19 @@ private final class SnapshotWriting: Sendable {
     }
 
     /// Writes one slice.
-    /// - Returns: nil while there is more to do.
-    func step() -> DiskRunner.SnapshotOutcome? {
+    func step() -> DiskRunner.Slice<DiskRunner.SnapshotOutcome> {
         writer.withLock { writer in
             guard let operations = writer?.next() else {
                 guard let result = writer?.result else { preconditionFailure("a snapshot goes on after its end") }
                 writer = nil
-                return .written(result)
+                return .last(.written(result))
             }
             switch executor.perform(operations) {
-            case .done: return nil
-            case .stalled(let failure, _): return abandon(&writer, after: failure)
+            case .done(let timings): return .more(cost: Int(timings.bytesWritten))
+            case .stalled(let failure, _): return .last(abandon(&writer, after: failure))
             case .failed(let failure):
                 writer = nil
-                return .failed(failure)
+                return .last(.failed(failure))
             }
         }
     }

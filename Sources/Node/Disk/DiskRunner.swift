@@ -26,6 +26,11 @@ final class DiskRunner {
     /// Called with the duration of each slow log sync, in milliseconds.
     var onSlowSync: ((UInt64) -> Void)?
 
+    /// All bytes that were written to the log.
+    private(set) var logBytes: UInt64 = 0
+    var isCompactionUrgent: () -> Bool = { true }
+    var isCompactionTurn: () -> Bool = { true }
+
     var logReserve: () -> LogReserve = { LogReserve() }
     /// Called when the free space was measured.
     var onSpaceMeasured: (() -> Void)?
@@ -68,11 +73,7 @@ final class DiskRunner {
                 completion(outcome)
             }
         case .preparation: submit(job.operations, .preparation, completion)
-        case .side:
-            guard case .remove(let path) = job.operations.first, path.hasPrefix(SnapshotFile.directory) else {
-                return submit(job.operations, .side, completion)
-            }
-            removeSnapshot(at: path, by: job.operations, completion: completion)
+        case .side: performSideJob(job.operations, completion: completion)
         }
     }
 
@@ -109,6 +110,7 @@ final class DiskRunner {
     }
 
     private func note(_ timings: DiskTimings) {
+        logBytes += timings.bytesWritten
         for sync in timings.syncNanoseconds {
             syncs.record(nanoseconds: sync, now: loop.nowNanoseconds)
             if slowSyncs.note(milliseconds: sync / 1_000_000, now: loop.nowNanoseconds) {

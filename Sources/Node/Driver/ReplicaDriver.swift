@@ -102,6 +102,17 @@ final class ReplicaDriver: ReplicaAccess {
             LogReserve(
                 segmentSize: replica.settings.log.segmentSize, stateBytes: replica.state.read { $0.approximateBytes })
         }
+        disk.isCompactionUrgent = { [unowned disk] in
+            replica.isCompactionUrgent || disk.space.usableBytes / 2 < disk.logReserve().bytes
+        }
+        disk.isCompactionTurn = {
+            let voters = replica.raft.configuration.voters
+            // No commit waits for a learner.
+            guard let place = voters.firstIndex(where: { $0.instance == replica.identity.instance }) else {
+                return true
+            }
+            return place == CompactionPace.turn(among: voters.count, at: replica.state.read { $0.lastTimestamp })
+        }
         directoryTimer = Timer(on: loop) { [unowned self] in
             self.disk.checkDirectory { [weak self] in self?.stopWithoutDirectory() }
         }

@@ -171,9 +171,9 @@ import Tiers
         let (leader, _) = try simulation.roles()
         for number in 0..<100 { try simulation.put("key-\(number)", DiskFullTests.value, at: leader) }
         let replica = try simulation.replica(leader)
-        #expect(!replica.isSnapshotDue)
+        #expect(!replica.isSnapshotDue && !replica.isCompactionUrgent)
         replica.raft.step(.storage(.full), now: simulation.now)
-        #expect(replica.isSnapshotDue)
+        #expect(replica.isSnapshotDue && replica.isCompactionUrgent)
         let newest = LogPosition(index: replica.stateMachine.lastApplied - 1, term: replica.raft.currentTerm)
         replica.snapshots.replaceNewest(by: Snapshots.Stored(position: newest, path: "data/none", size: 1, checksum: 1))
         #expect(replica.log.segmentCount > 1 && !replica.isSnapshotDue)

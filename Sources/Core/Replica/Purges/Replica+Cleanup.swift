@@ -7,7 +7,7 @@ struct Cleanup {
     fileprivate static let quietBytes: UInt64 = 1 << 20
 
     /// The entry that no segment may contain, and that every snapshot must cover; `nil` if there is nothing to do.
-    fileprivate var target: LogIndex?
+    fileprivate(set) var target: LogIndex?
     /// The index that the next snapshot must cover.
     fileprivate(set) var snapshotIndex: LogIndex = 0
     /// Followers that need the log before this index have stalled, and get a snapshot instead.

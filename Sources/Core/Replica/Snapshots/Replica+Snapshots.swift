@@ -106,6 +106,14 @@ extension Replica {
         receiver.trouble.flatMap { stateMachine.lastApplied > $0.lastApplied ? nil : $0.reason }
     }
 
+    /// True if a purge, a follower, a full disk or a shutdown waits for a snapshot or for the removal of old files.
+    /// The owner must then not pace them.
+    public var isCompactionUrgent: Bool {
+        let isErasing = if case .log = purge.erasure?.stage { true } else { cleanup.target != nil }
+        return isErasing || isStopping || isDiskFull || storage.lacksNextSegment || snapshots.trouble != nil
+            || receiver.hasFile || !snapshotTransfers.snapshotsInUse.isEmpty
+    }
+
     /// Begins a snapshot when one is due, and has it written when its entries are durable.
     func makeSnapshot(now: Instant) {
         guard !receiver.isInstalling, !isStopping else { return }

@@ -1,0 +1,49 @@
+import Bytes
+import Testing
+
+@testable import Node
+
+struct CompactionPaceTests {
+    /// Members that begin a snapshot together, and write a MiB in 5 ms. `logRate` is in bytes a millisecond.
+    private func run(members: Int, mebibytes: Int, logRate: Int) -> (milliseconds: Int, overlapping: Int) {
+        var paces = Array(repeating: CompactionPace(logBytes: 0, now: 0), count: members)
+        var left = Array(repeating: mebibytes, count: members)
+        var (now, overlapping) = (0, 0)
+        while left.contains(where: { $0 > 0 }), now < 1_000_000 {
+            let turn = CompactionPace.turn(among: members, at: UInt64(now))
+            let writers = paces.indices.filter {
+                left[$0] > 0
+                    && paces[$0].mayContinue(isOwnTurn: $0 == turn, logBytes: UInt64(now * logRate), now: UInt64(now))
+            }
+            for member in writers {
+                paces[member].note(1 << 20)
+                left[member] -= 1
+            }
+            // Before its first turn, a member has no lead.
+            if writers.count > 1, now > 1_000 { overlapping += 1 }
+            now += 5
+        }
+        return (now, overlapping)
+    }
+
+    @Test("At a moderate rate one member writes at a time", arguments: [3, 5])
+    func turns(members: Int) {
+        let (milliseconds, overlapping) = run(members: members, mebibytes: 200, logRate: 4_400)
+        #expect(overlapping == 0 && milliseconds > 10_000)
+    }
+
+    @Test("A snapshot ends at the disk's speed, or before the log has grown by a quarter of it", arguments: 1...20)
+    func bound(seed: Int) {
+        var random = SeededRandom(seed: UInt64(seed))
+        let mebibytes = Int.random(in: 1...300, using: &random)
+        let logRate = 1 << Int.random(in: 0...18, using: &random)
+        let taken = run(members: .random(in: 1...7, using: &random), mebibytes: mebibytes, logRate: logRate)
+            .milliseconds
+        #expect(taken == 5 * mebibytes || taken * logRate <= (mebibytes << 20) / 4)
+        #expect(taken <= (mebibytes << 20) / CompactionPace.minimumRate)
+    }
+
+    @Test func aSmallSnapshotNeverWaits() {
+        #expect(run(members: 3, mebibytes: 2, logRate: 1).milliseconds == 10)
+    }
+}
