@@ -1,6 +1,11 @@
 import Bytes
+import Glibc
+import Raft
+import Reactor
+import Startup
 import Testing
 
+@testable import Fixtures
 @testable import Node
 
 struct CompactionPaceTests {
@@ -45,5 +50,36 @@ struct CompactionPaceTests {
 
     @Test func aSmallSnapshotNeverWaits() {
         #expect(run(members: 3, mebibytes: 2, logRate: 1).milliseconds == 10)
+    }
+
+    @Test("A removal pauses while the log is in use, and ignores the pace once it is urgent")
+    func removal() throws {
+        let folder = try TemporaryFolder()
+        let directory = try DataDirectory(for: options("--http-port 7001 --session-db-path \(folder.path)"))
+        let files = ["a", "b"].map { creat("\(directory.path)/\($0)", 0o600) }
+        defer { withExtendedLifetime(folder) { for file in files { close(file) } } }
+        for file in files { #expect(ftruncate(file, 256 << 20) == 0) }
+        func size() -> Int { files.reduce(0) { $0 + lseek($1, 0, SEEK_END) } }
+
+        let loop = try EventLoop()
+        let disk = try DiskRunner(on: loop, directory: directory)
+        func writeLog() { disk.contention.logJobEnds(began: 0, now: loop.nowNanoseconds) }
+        for _ in 0..<2 { writeLog() }
+        let writer = Timer(on: loop, writeLog)
+        writer.start(afterMilliseconds: 1, repeatingMilliseconds: 1)
+        var sizes: [Int] = []
+        disk.isCompactionUrgent = { Set(sizes).count < sizes.count }
+        disk.isCompactionTurn = {
+            sizes.append(size())
+            return false
+        }
+        var sizeAtEnd: Int?
+        disk.performSideJob([.remove(path: "a"), .remove(path: "b")]) { _ in
+            sizeAtEnd = size()
+            writer.close()
+        }
+        loop.run()
+        #expect(sizeAtEnd == 0 && sizes.count - Set(sizes).count == 1, "\(sizes)")
+        try loop.close()
     }
 }

@@ -15,7 +15,9 @@ import Testing
         let stored = Snapshots.Stored(
             position: LogPosition(index: replica.raft.commitIndex, term: replica.raft.currentTerm), path: "data/none",
             size: 300, checksum: 1)
+        #expect(!replica.isCompactionUrgent)
         _ = replica.snapshotTransfers.begin(stored, to: member.number, now: simulation.now)
+        #expect(replica.isCompactionUrgent)
         var number: UInt64 { replica.snapshotTransfers.all[0].number }
         let header = PeerHeader(
             clusterID: replica.raft.clusterID, sender: follower, recipient: replica.identity.instance,

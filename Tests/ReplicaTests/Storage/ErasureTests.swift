@@ -66,6 +66,17 @@ struct ErasureTests {
         #expect(simulation.nodes.flatMap(traces) == [])
     }
 
+    @Test("The snapshot of a purge is not paced", .slow)
+    func urgency() throws {
+        let simulation = try cluster()
+        try overwriteSecret(in: simulation)
+        try requestPurge(simulation)
+        try simulation.wait { simulation.nodes[0].snapshotStep != nil }
+        #expect(try simulation.replica(0).isCompactionUrgent)
+        try awaitErasure(simulation)
+        #expect(try !simulation.replica(0).isCompactionUrgent)
+    }
+
     @Test("A purge under load on slow disks reports only what is durable", .slow, arguments: [1, 3])
     func underLoad(nodes: Int) throws {
         let simulation = try cluster {
