@@ -38,6 +38,8 @@ def test_every_test_file_is_in_a_tier():
     assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}
     manifest = (REPOSITORY / "Package.swift").read_text()
     targets = [f"Tests/{name}" for name in re.findall(r'\.tests\(\s*"(\w+)"', manifest)]
+    targets += [f"Tests/Support/{name}" for name in re.findall(r'\.support\(\s*"(\w+)"', manifest)]
+    targets += [f"Tests/Simulator/{name}" for name in re.findall(r'\.module\(\s*"(\w+)"', manifest)]
     assert outside(files("Tests/*.swift"), targets + re.findall(r'path: "(.+?)"', manifest)) == []
 
 
