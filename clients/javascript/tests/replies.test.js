@@ -107,7 +107,8 @@ test("a successor replaces the text, and short responses resume", async () => {
   await reply.run(async () => {
     reader = shown(reply, { lastId, duration: 0.01 });
     for (const data of ["Go\n\n", { type: "tool_call" }, "\ud83d", "\ude00"]) await reply.write(data);
-    assert.ok((await take(reply.events(null, { duration: 0.3 }))).includes(": keepalive\n\n"));
+    // A response whose time is spent on the pieces has no keepalive.
+    await until(async () => (await take(reply.events(null, { duration: 0.3 }))).includes(": keepalive\n\n"));
     reply.message = { content: "custom" };
   });
   assert.deepEqual(await reader, ["^Go\n\n<tool_call>😀", COMPLETE]);
