@@ -51,7 +51,7 @@ extension DiskRunner {
         } completion: { [self] files, outcome in
             if case .stalled = outcome { stalls += 1 }
             guard !files.isEmpty, case .done = outcome else { return completion(outcome) }
-            // Freeing a slice delays the log about as long as writing 2 MiB does.
+            // A freed slice counts as 2 MiB, so old files are freed four times as fast as a snapshot is written.
             runPaced(
                 { files.contains { $0.freeSlice() } ? .more(cost: 2 << 20) : .last(outcome) }, completion: completion)
         }
