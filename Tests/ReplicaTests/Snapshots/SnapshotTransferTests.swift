@@ -47,6 +47,20 @@ import Testing
         #expect(replica.snapshotTransfers.all[0].isReading, "what is taken is followed at once")
     }
 
+    @Test("A partly received snapshot suspends pacing only until the node has caught up from the log")
+    func abandonedTransfer() throws {
+        let simulation = try Simulation.formed()
+        let (leader, followers) = try simulation.roles()
+        let replica = try simulation.replica(followers[0])
+        let position = LogPosition(index: replica.stateMachine.lastApplied + 3, term: replica.raft.currentTerm)
+        replica.receiver.key = SnapshotReceiver.Key(position: position, size: 300, checksum: 1)
+        replica.receiver.hasFile = true
+        #expect(replica.isCompactionUrgent)
+        for number in 0..<3 { try simulation.put("key-\(number)", "value", at: leader) }
+        try simulation.wait { replica.stateMachine.lastApplied >= position.index }
+        #expect(replica.receiver.hasFile && !replica.isCompactionUrgent)
+    }
+
     /// Its term is the new leader's by then, and may not be durable.
     @Test func aDeposedLeaderSendsNoChunk() throws {
         let simulation = try Simulation.formed()

@@ -110,8 +110,10 @@ extension Replica {
     /// The owner must then not pace them.
     public var isCompactionUrgent: Bool {
         let isErasing = if case .log = purge.erasure?.stage { true } else { cleanup.target != nil }
+        // An abandoned transfer leaves its file behind, also after the node has caught up from the log.
+        let isReceiving = receiver.isInstalling || receiver.key?.position.index ?? 0 > stateMachine.lastApplied
         return isErasing || isStopping || isDiskFull || storage.lacksNextSegment || snapshots.trouble != nil
-            || receiver.hasFile || !snapshotTransfers.snapshotsInUse.isEmpty
+            || isReceiving || !snapshotTransfers.snapshotsInUse.isEmpty
     }
 
     /// Begins a snapshot when one is due, and has it written when its entries are durable.
