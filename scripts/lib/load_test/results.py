@@ -57,7 +57,7 @@ class Results:
         elif not self.problems:
             lines.append("Not saturated. Raise --from or --steps.")
         if step := self.sustained:
-            lines.append(f"Sustains {step.offered:,} puts/s with p50 {step.p50:.2f} ms and p99 {step.p99:.2f} ms.")
+            lines.append(f"Sustains {step.achieved:,.0f} puts/s with p50 {step.p50:.2f} ms and p99 {step.p99:.2f} ms.")
         if (step := self.failover) and (kill := self.kill):
             lines += [
                 f"Killed the leader, {kill.killed}, after {kill.killed_at_ms / 1000:.1f} s at {step.offered:,} puts/s. "
