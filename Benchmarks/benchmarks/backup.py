@@ -4,6 +4,7 @@ Backups of one node to an S3 server on loopback. `heaps`: the time of the first 
 node's contents, and the bytes between rclone and the server in a second backup after 1 % of the heaps has changed.
 `keys`: backups of a large snapshot. Both report the peak memory of raftctl and of its largest rclone process. The parts
 that ran replace theirs in FILE. Exit status 1 when a result exceeds its limit; the limits assume the default sizes.
+On a CPU without SHA instructions, `rclone copy` runs beside as much hashing as the backup does.
 """
 
 import argparse
@@ -29,11 +30,15 @@ from testbed.proxy import Proxy
 from testbed.running import Arguments, fresh_folder, run
 from testbed.s3 import KINDS, S3Server
 
+from benchmarks.hashing import has_sha_instructions, software_hashing
+
 Figures = dict[str, float]
 
 MB = 1_000_000
 WRITERS = 32
 SAMPLE_SECONDS = 0.02
+HASH_PASSES = 2
+"""The node verifies each chunk that it reads, and raftctl each that it receives."""
 LIMITS = {
     "first_over_rclone_default": 1.5,
     "first_over_rclone_16": 1.5,
@@ -117,7 +122,8 @@ def heaps(bench: Bench, options: argparse.Namespace) -> Figures:
     figures: Figures = {}
     for name, flags in [("rclone_default", []), ("rclone_16", ["--transfers", "16"])]:
         copy = ["rclone", "copy", *flags, str(bench.node.directory / "contents"), f"{bench.server.bucket}/{name}"]
-        figures |= bench.measure(name, copy)
+        with software_hashing(options.mb * MB, HASH_PASSES):
+            figures |= bench.measure(name, copy)
     figures |= bench.backup("first", *bench.repository)
     for name in ("rclone_default", "rclone_16"):
         figures[f"first_over_{name}"] = figures["first_s"] / figures[f"{name}_s"]
@@ -171,6 +177,7 @@ def main() -> int:
         sizes = ("mb", "heaps") if part == "heaps" else ("keys_mb", "value_bytes")
         results[part] = {name: getattr(options, name) for name in (*sizes, "s3")} | {
             "processors": os.cpu_count(),
+            "sha_instructions": has_sha_instructions(),
             "raftd": first_line(programs.raftd, "--version"),
             "rclone": first_line("rclone", "version"),
             "results": {name: round(value, 3) for name, value in figures.items()},

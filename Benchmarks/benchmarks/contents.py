@@ -4,6 +4,7 @@ The contents of heaps on this machine. `large`: one upload to three nodes beside
 and beside SeaweedFS; one read beside openssl and nginx. `small`: heaps of 5 KB a second, beside keys. `neighbours`:
 puts beside uploads, and beside other processes that write as much. `start`: a start with many chunk files. The parts
 that ran replace theirs in FILE. Exit status 1 when a median breaks its bound, or uploads cause an election.
+On a CPU without SHA instructions, the time of the three writers in `large` includes as much hashing as the nodes do.
 """
 
 import argparse
@@ -24,6 +25,7 @@ from benchmarks.bulk.bench import Bench, Figures
 from benchmarks.bulk.large import large_heap
 from benchmarks.bulk.neighbours import neighbours
 from benchmarks.bulk.small import small_objects, start
+from benchmarks.hashing import has_sha_instructions
 
 PARTS = {"large": large_heap, "small": small_objects, "neighbours": neighbours, "start": start}
 BOUNDS = {
@@ -42,6 +44,7 @@ def main() -> int:
     bench = Bench(Programs.find(), options.mb * MB, options.seconds, options.files, weed)
     setting = {name: getattr(options, name) for name in ("mb", "seconds", "files")} | {
         "processors": os.cpu_count(),
+        "sha_instructions": has_sha_instructions(),
         "raftd": first_line(bench.programs.raftd, "--version"),
         "seaweedfs": weed and first_line(weed, "version"),
     }

@@ -9,11 +9,15 @@ from testbed.nginx import start_nginx
 from testbed.ports import LOOPBACK, free_ports
 from testbed.streams import MB, pieces, wait_complete
 
+from benchmarks.hashing import software_hashing
+
 from .bench import Bench, Figures, scratch
 from .seaweed import seaweed
 from .writers import three_writers
 
 CURL = ["curl", "-q", "-fsS", "--noproxy", "*"]
+HASH_PASSES = 4
+"""Each node hashes the chunks, and the receiving node also the whole heap."""
 
 
 def large_heap(bench: Bench) -> Figures:
@@ -43,7 +47,7 @@ def _timed(*command: str | Path) -> float:
 def _writers(size: int) -> float:
     with scratch() as folder:
         began = time.monotonic()
-        with three_writers(folder, size):
+        with three_writers(folder, size), software_hashing(size, HASH_PASSES):
             pass
         return time.monotonic() - began
 
