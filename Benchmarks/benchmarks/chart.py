@@ -47,10 +47,10 @@ def main() -> int:
 
 def all_recorded() -> Groups:
     return {
+        "Keys and logs": [*steady_comparisons(), *peer_comparisons()],
         "OpenAI Agents SDK sessions": recorded("conversations"),
         "LangGraph checkpoints": recorded("langgraph-chat"),
         "Live streams": recorded("streams"),
-        "Keys and logs": [*steady_comparisons(), *peer_comparisons()],
     }
 
 
