@@ -1,6 +1,9 @@
 import Bytes
 import StateMachine
 
+/// Runs `background` on another thread, and `foreground` on this one. It ends when both have ended.
+public typealias Concurrently = (_ background: @escaping () -> Void, _ foreground: () throws -> Void) throws -> Void
+
 /// Reads and checks the lines of an export, and yields the selected records under their new names.
 public struct ExportReader {
     enum Record {
@@ -28,6 +31,7 @@ public struct ExportReader {
     /// The line of a header whose end line has not come yet.
     private var headerLine: Int?
     private var isEmpty: Bool = true
+    private var isAtEnd: Bool = false
     private var records: [Record] = []
 
     /// - Parameters:
@@ -42,11 +46,33 @@ public struct ExportReader {
     /// Reads all input only for its errors.
     public mutating func check() throws { try forEach { _, _ in } }
 
-    mutating func forEach(_ body: (Record, _ line: Int) throws -> Void) throws {
-        var isAtEnd = false
-        while !isAtEnd {
+    mutating func forEach(_ body: (Record, _ line: Int) throws -> Void) throws { try read(upTo: .max, body) }
+
+    /// Reads about `byteCount` bytes ahead while `body` gets the earlier records.
+    mutating func forEach(
+        readingAhead byteCount: Int, _ concurrently: @escaping Concurrently,
+        _ body: (Record, _ line: Int) throws -> Void
+    ) throws {
+        var reader = self
+        var ahead: [(Record, Int)] = []
+        var outcome: Result<Void, any Error> = .success(())
+        while !reader.isAtEnd, case .success = outcome {
+            let ready = exchange(&ahead, with: [])
+            try concurrently(
+                { outcome = Result { try reader.read(upTo: byteCount) { ahead.append(($0, $1)) } } },
+                { for (record, line) in ready { try body(record, line) } })
+        }
+        self = reader
+        for (record, line) in ahead { try body(record, line) }
+        try outcome.get()
+    }
+
+    private mutating func read(upTo byteCount: Int, _ body: (Record, _ line: Int) throws -> Void) throws {
+        var remaining = byteCount
+        while !isAtEnd, remaining > 0 {
             do {
                 if let line = try lines.next() {
+                    remaining -= line.count + MemoryLayout<Record>.stride
                     try take(line)
                 } else {
                     try endInput()

@@ -41,9 +41,14 @@ public final class Import {
         self.warn = warn
     }
 
-    public func run(_ reader: inout ExportReader) throws {
+    /// - Parameter concurrently: reads the next window while the cluster writes this one.
+    public func run(_ reader: inout ExportReader, concurrently: Concurrently? = nil) throws {
         let policy = WritePolicy(replaced: existing == .overwrite ? .anything : .nothing)
-        try run { try reader.forEach { try take($0, line: $1, policy) } }
+        func write(_ record: ExportReader.Record, line: Int) throws { try take(record, line: line, policy) }
+        try run {
+            guard let concurrently else { return try reader.forEach(write) }
+            try reader.forEach(readingAhead: Self.window.bytes, concurrently, write)
+        }
     }
 
     /// - Parameter feed: calls ``take(_:line:_:)``.

@@ -42,7 +42,10 @@ struct ImportCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let source = try FileSource.open(file)
+        // A pipe is not read ahead: its writer could pause, and so delay records and errors.
+        var concurrently: Concurrently?
         if source.isAtStartOfFile {
+            concurrently = BackgroundThread.run
             var reader = reader(of: source, "checked")
             do { try reader.check() } catch { throw ToolFailure("nothing was imported from \(name): \(error)") }
             try source.rewind()
@@ -56,7 +59,7 @@ struct ImportCommand: ClusterCommand {
             Console.complain(warning)
         }
         do {
-            try job.run(&reader)
+            try job.run(&reader, concurrently: concurrently)
         } catch {
             report(job, isComplete: false)
             let line = job.pendingLine.map { ", and lines from \($0) on may be missing" } ?? ""

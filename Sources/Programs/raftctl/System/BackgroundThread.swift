@@ -20,6 +20,13 @@ struct BackgroundThread {
         guard code == 0 else { throw ToolFailure("cannot start a thread: \(String(cString: strerror(code)))") }
     }
 
+    /// Waits for both, also if `foreground` throws.
+    static func run(_ body: @escaping () -> Void, beside foreground: () throws -> Void) throws {
+        let thread = try BackgroundThread(body)
+        defer { thread.join() }
+        try foreground()
+    }
+
     /// Waits until the body has returned. Call it once.
     func join() { pthread_join(thread, nil) }
 }
