@@ -1,5 +1,6 @@
 import Raft
 import Simulation
+import StateMachine
 import Testing
 
 @testable import Replica
