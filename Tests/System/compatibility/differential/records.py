@@ -15,6 +15,7 @@ VARYING_TEXT = {
     r"/values/[0-9a-f]{16}": "/values/ID",
     r"[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}": "ID",
     r"claude/[^/]+/": "claude/PROJECT/",
+    r"subagents%2Fagent-[0-9a-f]+": "subagents%2Fagent-ID",
     r"^\d+(\.\d+)$": r"REVISION\1",
     r"(?m)^id: .*": "id: ID",
 }
