@@ -47,6 +47,11 @@ def test_the_health_status_names_a_wrong_cluster_address(programs, linked_cluste
     first.arguments.append(f"--advertise-addr={host}:{first.cluster_port}")
     second.arguments.append(f"--join={first.cluster_address}")
     start(first, second)
+    # The new member finds its leader at the address in --join, so the link stays broken only without that flag.
+    output_of(programs.raftctl, "put", "key", "value", "--timeout=100", "--endpoints", second.url)
+    second.kill()
+    second.arguments.remove(f"--join={first.cluster_address}")
+    start(second)
 
     def health():
         output = run(programs.raftctl, "health", "--endpoints", first.url)[1]
