@@ -116,7 +116,9 @@ async function inChromium(t, main) {
     // Chromium's sandbox does not work for root.
     ...getuid() === 0 ? ["--no-sandbox"] : [],
   ];
-  const browser = spawn("chromium", [...flags, `${origin}/page.html`], { stdio: "ignore" });
+  // Chromium creates a socket in TMPDIR, and exits if its path exceeds 107 bytes.
+  const options = { stdio: "ignore", cwd: tmpdir(), env: { ...env, TMPDIR: "." } };
+  const browser = spawn("chromium", [...flags, `${origin}/page.html`], options);
   t.after(() => browser.kill());
   return (await once(reports, "told"))[0];
 }
