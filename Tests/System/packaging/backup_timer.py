@@ -44,6 +44,8 @@ test "$(count /var/backups/raftd)" = 1
 settings '\xef\xbb\xbfRAFTCTL_REPO = "/var/backups/raftd" \r\n\r\n export BACKUP_EVERY=2h # comment\r\n'
 due && backup
 test "$(count /var/backups/raftd)" = 2
+: the node caches its status for 500 ms, and the job has read it before the backup
+for _ in {1..120}; do admin status --output json | jq --exit-status .backups.interval && break; sleep 0.5; done
 admin status --output json | jq .backups.interval  # 7200
 printf 'RAFTCTL_REPO=/var/backups/raftd\r\nBACKUP_KEEP_LAST=1\r\nBACKUP_KEEP_DAYS=0' | iconv -t UTF-16 >utf16
 cat utf16 >/etc/raftd/backup.env
