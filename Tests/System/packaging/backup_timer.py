@@ -3,7 +3,7 @@
 ALL = "db1 db2 db3"
 
 # `backup` runs the service and prints its log, which is complete only after journald has caught up. `due` makes the
-# next run take a backup. `settings` takes a format of printf.
+# next run take a backup. `settings` takes a format of printf. `eventually` retries a command line 120 times.
 INSTALL = r"""
 apt-get install --yes ./*.deb openssl
 log() { journalctl --sync && journalctl --quiet --output cat --identifier raftd-backup; }
@@ -15,6 +15,7 @@ healthy() { admin health --wait 60s; }
 edit() { jq ". + $1" /etc/raftd/raftd.json >~/new.json && cat ~/new.json >/etc/raftd/raftd.json; }
 configure() { edit "$1" && systemctl restart raftd && healthy; }
 count() { raftctl backups --repo "$1" --output json | jq '.backups | length'; }
+eventually() { for _ in {1..120}; do eval "$1" && return; sleep 0.5; done; false; }
 export RCLONE_CONFIG=/etc/raftd/rclone.conf
 
 systemctl is-enabled raftd-backup.timer
@@ -45,8 +46,7 @@ settings '\xef\xbb\xbfRAFTCTL_REPO = "/var/backups/raftd" \r\n\r\n export BACKUP
 due && backup
 test "$(count /var/backups/raftd)" = 2
 : the node caches its status for 500 ms, and the job has read it before the backup
-for _ in {1..120}; do admin status --output json | jq --exit-status .backups.interval && break; sleep 0.5; done
-admin status --output json | jq .backups.interval  # 7200
+eventually 'admin status --output json | jq --exit-status .backups.interval'  # 7200
 printf 'RAFTCTL_REPO=/var/backups/raftd\r\nBACKUP_KEEP_LAST=1\r\nBACKUP_KEEP_DAYS=0' | iconv -t UTF-16 >utf16
 cat utf16 >/etc/raftd/backup.env
 due && backup
@@ -127,8 +127,7 @@ due
 mkdir /etc/systemd/system/raftd-backup.timer.d
 printf '[Timer]\nOnActiveSec=1\nRandomizedDelaySec=0' >/etc/systemd/system/raftd-backup.timer.d/soon.conf
 systemctl daemon-reload && systemctl start raftd-backup.timer
-for _ in {1..120}; do test "$(count remote:raftd)" = 6 && break; sleep 0.5; done
-test "$(count remote:raftd)" = 6
+eventually 'test "$(count remote:raftd)" = 6'
 systemctl start raftd-backup
 raftctl verify --repo remote:raftd
 """
@@ -143,8 +142,8 @@ systemctl enable --now raftd-backup-follow
 # The status is degraded, since db1 is down.
 SHIPPED = """
 has() { raftctl export --from remote:raftd --latest --only keys --prefix "$1" | grep "$1"; }
-shipped() { admin put "$1" value && for _ in {1..120}; do has "$1" && return; sleep 0.5; done && false; }
-shipper() { for _ in {1..120}; do admin status | grep "shipped by $1" && return; sleep 0.5; done && false; }
+shipped() { admin put "$1" value && eventually "has $1"; }
+shipper() { eventually "admin status | grep 'shipped by $1'"; }
 shipped first
 shipper db2
 """
