@@ -12,7 +12,6 @@ import asyncio
 import json
 import os
 import shutil
-import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
@@ -178,8 +177,8 @@ def main() -> int:
         results[part] = {name: getattr(options, name) for name in (*sizes, "s3")} | {
             "processors": os.cpu_count(),
             "sha_instructions": has_sha_instructions(),
-            "raftd": first_line(programs.raftd, "--version"),
-            "rclone": first_line("rclone", "version"),
+            "raftd": children.first_line(programs.raftd, "--version"),
+            "rclone": children.first_line("rclone", "version"),
             "results": {name: round(value, 3) for name, value in figures.items()},
         }
         files.replace(options.out, json.dumps(results, indent=1) + "\n")
@@ -196,10 +195,6 @@ def report(part: str, figures: Figures) -> list[str]:
         for name, value in figures.items()
         if value > LIMITS.get(name, value)
     ]
-
-
-def first_line(*command: str | Path) -> str:
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.partition("\n")[0]
 
 
 def parse() -> argparse.Namespace:

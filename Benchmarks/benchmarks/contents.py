@@ -12,10 +12,9 @@ import json
 import math
 import os
 import shutil
-import subprocess
 from pathlib import Path
 
-from testbed import files
+from testbed import children, files
 from testbed.figures import median, table
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, run
@@ -45,8 +44,8 @@ def main() -> int:
     setting = {name: getattr(options, name) for name in ("mb", "seconds", "files")} | {
         "processors": os.cpu_count(),
         "sha_instructions": has_sha_instructions(),
-        "raftd": first_line(bench.programs.raftd, "--version"),
-        "seaweedfs": weed and first_line(weed, "version"),
+        "raftd": children.first_line(bench.programs.raftd, "--version"),
+        "seaweedfs": weed and children.first_line(weed, "version"),
     }
     results = json.loads(options.out.read_text()) if options.out.exists() else {}
     broken = []
@@ -74,10 +73,6 @@ def report(part: str, runs: list[Figures]) -> list[str]:
         broken.append("BROKEN: there were elections beside the uploads")
     print(table(rows), end="\n\n", flush=True)
     return broken
-
-
-def first_line(*command: str | Path) -> str:
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.partition("\n")[0]
 
 
 def parse() -> argparse.Namespace:

@@ -25,7 +25,7 @@ from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, fresh_folder, run
 from testbed.support.continuous import Data, Operator, wait_restorable
 
-from benchmarks.backup import SAMPLE_SECONDS, Figures, first_line, peak_memory
+from benchmarks.backup import SAMPLE_SECONDS, Figures, peak_memory
 
 INTERVAL_MS, SEGMENTS_PER_LIST, SEGMENTS_PER_BACKUP = 5000, 360, 720
 LINKS_PER_FILE = 50_000
@@ -117,8 +117,8 @@ def main() -> int:
     record = {
         "days": options.days,
         "segments": options.segments,
-        "raftd": first_line(programs.raftd, "--version"),
-        "rclone": first_line("rclone", "version"),
+        "raftd": children.first_line(programs.raftd, "--version"),
+        "rclone": children.first_line("rclone", "version"),
         "results": {name: {key: round(figures[key], 2) for key in LIMITS} for name, figures in results.items()},
     }
     files.replace(options.out, json.dumps(record, indent=1) + "\n")

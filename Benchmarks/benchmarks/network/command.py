@@ -9,13 +9,13 @@ goal is that all work completes.
 import argparse
 import math
 import os
-import subprocess
 import tempfile
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from testbed import children
 from testbed.environment import isolate
 from testbed.figures import markdown_head, markdown_row
 from testbed.links import Link, Network
@@ -72,17 +72,13 @@ def main() -> int:
 def find_stores(options: argparse.Namespace) -> dict[str, NewStore]:
     programs = Programs.find()
     stores: dict[str, NewStore] = {"raftd": partial(Raftd, programs=programs, has_tls=options.tls)}
-    versions = [f"raftd {first_line(programs.raftd, '--version').split()[-1]}"]
+    versions = [f"raftd {children.first_line(programs.raftd, '--version').split()[-1]}"]
     if not options.without_etcd:
         etcd = options.etcd or binaries.find(["etcd"], None)["etcd"]
         stores["etcd"] = partial(Etcd, binary=etcd, has_tls=options.tls)
-        versions.append(f"etcd {first_line(etcd, '--version').split()[-1]}")
+        versions.append(f"etcd {children.first_line(etcd, '--version').split()[-1]}")
     print(f"{', '.join(versions)}; {options.nodes} nodes {'with' if options.tls else 'without'} TLS", flush=True)
     return stores
-
-
-def first_line(*command: str | Path) -> str:
-    return subprocess.check_output(command, text=True).splitlines()[0]
 
 
 def compare(name: str, stores: dict[str, NewStore], folder: Path, options: argparse.Namespace) -> list[str]:

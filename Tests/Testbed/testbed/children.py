@@ -28,6 +28,11 @@ def start(
         return cast(Child, subprocess.Popen(words, process_group=0, **options))
 
 
+def first_line(*command: str | Path) -> str:
+    """Runs the command, which must succeed, and returns the first line of its stdout."""
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.partition("\n")[0]
+
+
 def stop(*children: Child) -> None:
     """SIGTERM to all at once; one that does not end in time is killed."""
     for child in children:
