@@ -104,6 +104,9 @@ class Attempt(RunHooks[Any]):
 
     async def on_llm_start(self, context: Any, agent: Agent[Any], system_prompt: str | None, input_items: Any) -> None:
         await self._record_turn([])
+        if self._progress.handoffs and agent is not self._agent_of_turn and self._store.session is not self._store.held:
+            # A wrapper's compaction may have changed the position that `ends_within_a_run` compares.
+            await self._progress.save(self._store, [])
         if self._response:
             await self._calls.clear()
         await self._hooks.on_llm_start(context, agent, system_prompt, input_items)

@@ -56,9 +56,9 @@ class Progress:
 
 
 async def ends_within_a_run(store: Store) -> bool:
-    """True if the conversation ends with the turn that was recorded last, and the run had not ended there."""
-    record = await store.load(RECORD)
-    if not record or record["progress"]["status"] != "running":
+    """True if the turn that was recorded last is yet to be stored, or ends the conversation but not the run."""
+    if not (record := await store.load(RECORD)):
         return False
-    epoch, index = record["position"]
-    return await store.position() == [epoch, index + len(record["items"])]
+    (epoch, index), position = record["position"], await store.position()
+    is_stored = position == [epoch, index + len(record["items"])]
+    return bool(record["progress"]["status"] == "running" if is_stored else position == [epoch, index])
