@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 import pytest
 from testbed import manual
-from testbed.programs import REPOSITORY
+from testbed.history import RELEASED, releases
 from testbed.support.backups import files, flip_bit
 from testbed.support.callers import api
 from testbed.support.commands import output_of, read_some
@@ -100,7 +100,7 @@ def test_a_50_mb_conversation_and_lists_of_several_pages(raftctl):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("release", sorted((REPOSITORY / "Tests/Released").iterdir()), ids=lambda path: path.name)
+@pytest.mark.parametrize("release", [RELEASED / each for each in releases()], ids=lambda path: path.name)
 def test_a_backup_of_a_release_has_the_data_that_a_restore_gives(offline, member, release, tmp_path):
     (file,) = [*release.glob("backup*"), *release.glob("repository*")]
     source = restored = ["backup"]

@@ -14,11 +14,11 @@ import time
 from pathlib import Path
 
 from testbed.client import Client
+from testbed.history import RELEASED, releases
 from testbed.node import Node, NodeFailure
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 
-RELEASED = REPOSITORY / "Tests" / "Released"
 JSON = {"Content-Type": "application/json"}
 COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at"}
 """Members of which only the kind is compared: a later release may have other entries between those of clients."""
@@ -38,7 +38,7 @@ def main() -> int:
         record(programs, folder, RELEASED / options.record)
         return conclude(folder, [])
     violations = []
-    for version in sorted(RELEASED.iterdir()):
+    for version in (RELEASED / each for each in releases()):
         requests = json.loads((version / "requests.json").read_text())
         violations += check(node(programs, folder / version.name / "fresh"), requests, version.name)
         data = folder / version.name / "data"
