@@ -48,6 +48,7 @@ import Testing
         [#"_data": false"#, #"_data": true"#, "data-directory", "on db3"],
         ["follower", "learner", "voters", "2 voters"],
         ["0.7.0", "0.7.1", "versions", "0.7.0 on db1, db2; 0.7.1 on db3"],
+        ["0.7.0", "0.10.0", "versions", "0.7.0 on db1, db2; 0.10.0 on db3"],
         ["1024", "2048", "limits", "max-value-size is 1024 on db1, db2; 2048 on db3"],
         [#""max-value-size": 1024,"#, "", "limits", "unset on db3"],
         ["0.004", "0.2", "fsync", "on db3"],

@@ -1,5 +1,6 @@
 import Bytes
 import HTTP
+import StateMachine
 
 /// The checks of `raftctl health --production` that compare the members' rows in `/v1/cluster`.
 struct MemberChecks {
@@ -103,10 +104,17 @@ struct MemberChecks {
     }
 
     private var versions: Finding {
-        guard let difference = difference(in: { $0["version"]?.string ?? "unknown" }) else {
+        let version: (JSONObject) -> String = { $0["version"]?.string ?? "unknown" }
+        guard let difference = difference(in: version, orderedBy: Self.isEarlierVersion) else {
             return .passed("versions", "all members run \(members.first?["version"]?.string ?? "the same")")
         }
         return .failed("versions", difference, remedy: "Run the same release on every member")
+    }
+
+    /// Compares the numbers, since 0.10.0 precedes 0.9.0 as text.
+    private static func isEarlierVersion(_ left: String, _ right: String) -> Bool {
+        guard let first = Release(left), let second = Release(right), first != second else { return left < right }
+        return first < second
     }
 
     private var limits: Finding {
@@ -179,10 +187,13 @@ struct MemberChecks {
     }
 
     /// Such as `1 on db1, db2; 2 on db3`; `nil` if all members have the same value.
-    private func difference(in value: (JSONObject) -> String) -> String? {
+    private func difference(
+        in value: (JSONObject) -> String, orderedBy precedes: (String, String) -> Bool = { $0 < $1 }
+    ) -> String? {
         let groups: [String: [JSONObject]] = Dictionary(grouping: members, by: value)
         guard groups.count > 1 else { return nil }
-        return groups.sorted { $0.key < $1.key }.map { "\($0.key) on \(names($0.value))" }.joined(separator: "; ")
+        let ordered: [(key: String, value: [JSONObject])] = groups.sorted { precedes($0.key, $1.key) }
+        return ordered.map { "\($0.key) on \(names($0.value))" }.joined(separator: "; ")
     }
 
     private func names(_ members: [JSONObject]) -> String {
