@@ -20,7 +20,9 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
 /// `Replica` re-exports these, and SwiftPM rebuilds a target only when a direct dependency changes.
 let replicaParts: [Target.Dependency] = ["Chunks", "Links", "Members", "ReplicaTypes", "Diagnostics"]
-let replica: [Target.Dependency] = ["Replica"] + replicaParts
+
+/// A function, because Swift 6.2 cannot type-check a list of targets that contains many `+` operators.
+func replica(and others: [Target.Dependency]) -> [Target.Dependency] { ["Replica"] + replicaParts + others }
 
 // MARK: Core: consensus, the replicated state and their policies
 
@@ -68,10 +70,10 @@ package.addLayer(
     .module("Storage", ["Raft", "StateMachine", "CWriteback"]),
     .module(
         "Startup",
-        replica + [
+        replica(and: [
             "Bytes", "Raft", "StateMachine", "HTTP", "Reactor", "Storage", "Console", "TLS", "Etcd", argumentParser,
             logging,
-        ])
+        ]))
 )
 
 // MARK: Formats: backups, exports and etcd's files, for raftctl
@@ -90,10 +92,10 @@ package.addLayer(
     in: "Sources/Programs", isPure: false,
     .module(
         "Node",
-        replica + [
+        replica(and: [
             "Bytes", "Raft", "StateMachine", "HTTP", "API", "MCP", "Reactor", "Transport", "Storage", "Console",
             "TLS", "Etcd", "EtcdAPI", "HTTP2", "Startup", logging,
-        ], path: "Sources/Node"),
+        ]), path: "Sources/Node"),
     .program("raftd", ["Node"]),
     .module("Load", ["Bytes", "HTTP", "Reactor", "Transport"]),
     .program(
@@ -109,7 +111,7 @@ package.addLayer(
 package.addLayer(
     in: "Tests/Simulator", isPure: true,
     .module("History", ["Bytes"]),
-    .module("Simulation", replica + ["Bytes", "Raft", "StateMachine", "History", "Etcd", "HTTP", "API", "EtcdAPI"])
+    .module("Simulation", replica(and: ["Bytes", "Raft", "StateMachine", "History", "Etcd", "HTTP", "API", "EtcdAPI"]))
 )
 package.targets.append(.program("raftsim", ["Simulation", "Console"], path: "Tests/Simulator/raftsim"))
 
@@ -122,29 +124,29 @@ package.targets += [
     .tests("RaftTests", ["Raft", "Bytes"], exclude: ["Scripts"]),
     .tests("StateMachineTests", ["StateMachine", "Raft", "Bytes"]),
     .tests("ChunksTests", ["Chunks", "ReplicaTypes", "Diagnostics", "StateMachine", "Raft", "Bytes"]),
-    .tests("ReplicaTests", replica + ["Simulation", "API", "StateMachine", "Raft", "Bytes"]),
-    .tests("SimulationTests", replica + ["Simulation", "History", "StateMachine", "Raft", "Bytes"]),
-    .tests("MCPTests", replica + ["MCP", "API", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"]),
-    .tests("EtcdTests", replica + ["EtcdAPI", "Etcd", "HTTP2", "HTTP", "API", "StateMachine", "Raft", "Bytes"]),
+    .tests("ReplicaTests", replica(and: ["Simulation", "API", "StateMachine", "Raft", "Bytes"])),
+    .tests("SimulationTests", replica(and: ["Simulation", "History", "StateMachine", "Raft", "Bytes"])),
+    .tests("MCPTests", replica(and: ["MCP", "API", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"])),
+    .tests("EtcdTests", replica(and: ["EtcdAPI", "Etcd", "HTTP2", "HTTP", "API", "StateMachine", "Raft", "Bytes"])),
     .tests("HTTPTests", ["HTTP", "Bytes"]),
     // HTTP requests and error responses.
     .support("Requests", ["API", "HTTP", "StateMachine", "Raft", "Bytes"]),
     .tests(
         "APITests",
-        replica + ["API", "Export", "Replay", "Etcd", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"]),
+        replica(and: ["API", "Export", "Replay", "Etcd", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"])),
     .tests("ConsoleTests", ["Console"]),
     .tests("TLSTests", ["TLS", "CLibSSL", "Bytes"]),
     .tests("ReactorTests", ["Reactor", "Bytes"]),
     .tests("TransportTests", ["Transport", "HTTP", "Reactor", "TLS", "Bytes"]),
     // Temporary folders and parsed command lines.
     .support("Fixtures", ["Startup", "Raft"]),
-    .tests("StartupTests", replica + ["Startup", "Fixtures", "StateMachine", "Storage", "Raft", "HTTP", "Bytes"]),
+    .tests("StartupTests", replica(and: ["Startup", "Fixtures", "StateMachine", "Storage", "Raft", "HTTP", "Bytes"])),
     .tests(
         "NodeTests",
-        replica + [
+        replica(and: [
             "Node", "Transport", "Reactor", "Storage", "StateMachine", "Raft", "HTTP", "API", "Bytes", "MCP",
             "Etcd", "EtcdAPI", "TLS", "Requests", "Fixtures",
-        ]),
+        ])),
     .tests("RaftctlTests", ["raftctl", "Replay", "Transport", "TLS", "HTTP", "Reactor", "Bytes"]),
     .tests("BackupsTests", ["Backups", "Replay", "Export", "StateMachine", "Etcd", "Raft", "Bytes", "TLS"]),
     .tests("EtcdImportTests", ["EtcdImport", "StateMachine", "Etcd", "Raft", "Bytes"]),
@@ -153,9 +155,9 @@ package.targets += [
     // Properties that must hold for any input, the fuzzer, and the replay of its corpus.
     .module(
         "Fuzzing",
-        replica + [
+        replica(and: [
             "Bytes", "Raft", "StateMachine", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2", "EtcdImport",
-        ], path: "Tests/Fuzz/Targets"),
+        ]), path: "Tests/Fuzz/Targets"),
     .program("raftfuzz", ["Fuzzing", "Console"], path: "Tests/Fuzz/Program"),
     .tests("FuzzTests", ["Fuzzing"], path: "Tests/Fuzz/Replay"),
 ]

@@ -40,7 +40,8 @@ private enum Frame: UInt8 {
 
     @Test func aRequestDoesNotInheritFieldsOfThePreviousOne() {
         func request(_ stream: Int, token: String?) -> [UInt8] {
-            let field = token.map { [0, 5] + bytes("token") + [UInt8($0.utf8.count)] + bytes($0) } ?? []
+            let name: [UInt8] = [0, 5] + bytes("token")
+            let field: [UInt8] = token.map { name + [UInt8($0.utf8.count)] + bytes($0) } ?? []
             return Frame.headers(stream, flags: 4, [0x83, 0x86, 0x84] + field)
         }
         let tokens = ["one", "one", nil, "two", "owt", "", nil]

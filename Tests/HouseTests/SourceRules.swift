@@ -50,7 +50,7 @@ import Testing
     /// A comment that begins with a question word talks around its subject.
     @Test func documentationNamesItsSubject() throws {
         try expectNoViolation { file, _ in
-            let texts = [""] + file.lines.map { $0.drop { $0 == " " } }
+            let texts: [Substring] = [""] + file.lines.map { $0.drop { $0 == " " } }
             return zip(texts, texts.dropFirst()).enumerated().compactMap { index, pair in
                 let isFirst = !pair.0.hasPrefix("///")
                 let isQuestion = ["/// What ", "/// How "].contains(where: pair.1.hasPrefix)

@@ -6,6 +6,8 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
+from .programs import c_compiler
+
 SOURCE = b"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -59,7 +61,7 @@ class NodeClock:
 
     def __init__(self, folder: Path):
         library = folder / "clock.so"
-        subprocess.run(["clang", "-shared", "-fPIC", "-xc", "-o", library, "-", "-ldl"], input=SOURCE, check=True)
+        subprocess.run([c_compiler(), "-shared", "-fPIC", "-xc", "-o", library, "-", "-ldl"], input=SOURCE, check=True)
         self._file = folder / "speed"
         self._file.touch()
         self._set_speed(1)

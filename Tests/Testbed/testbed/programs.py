@@ -1,6 +1,7 @@
 """The release programs that the scripts start."""
 
 import os
+import shutil
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +19,11 @@ class Programs:
     @classmethod
     def find(cls) -> "Programs":
         return cls(*find_programs("raftd", "raftctl"))
+
+
+def c_compiler() -> str:
+    """The Swift toolchain's clang, or else the system's compiler: Debian's Swift puts no clang in PATH."""
+    return shutil.which("clang") or "cc"
 
 
 def find_simulator() -> Path:

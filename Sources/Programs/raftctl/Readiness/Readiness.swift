@@ -27,9 +27,12 @@ struct Readiness {
     var findings: [Finding] {
         let members: MemberChecks = MemberChecks(health.members)
         let shipper: String? = backupState["continuous"]?.object?["host"]?.string
-        return [status, members.voters] + members.security + [authentication] + members.healing
-            + [backups, continuousBackup, verification] + members.agreement + members.timing
-            + [members.missingVolumes, members.history, shipper.flatMap(members.loneShipper)].compactMap(\.self)
+        let optional: [Finding?] = [members.missingVolumes, members.history, shipper.flatMap(members.loneShipper)]
+        let groups: [[Finding]] = [
+            [status, members.voters], members.security, [authentication], members.healing,
+            [backups, continuousBackup, verification], members.agreement, members.timing, optional.compactMap(\.self),
+        ]
+        return Array(groups.joined())
     }
 
     private var status: Finding {

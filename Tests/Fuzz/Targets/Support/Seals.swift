@@ -86,8 +86,9 @@ enum Seals {
         else { return nil }
         let start = Int(failure.offset) + 8 + 13
         guard start + 16 <= bytes.count else { return nil }
+        let halves: [UInt8] = Array(hash[..<8].reversed()) + Array(hash[8...].reversed())
         var fitting = bytes
-        fitting.replaceSubrange(start..<(start + 16), with: hash[..<8].reversed() + hash[8...].reversed())
+        fitting.replaceSubrange(start..<(start + 16), with: halves)
         return snapshot(fitting)
     }
 

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from uuid import uuid4
 
 from testbed import children
+from testbed.programs import c_compiler
 
 
 def read_some(source, seconds):
@@ -110,5 +111,5 @@ def output_of(*words, **options):
 def shared_library(source, folder):
     """Compiles C for LD_PRELOAD."""
     (folder / "preloaded.c").write_text(source)
-    output_of("clang", "-shared", "-fPIC", "-o", "preloaded.so", "preloaded.c", "-ldl", cwd=folder)
+    output_of(c_compiler(), "-shared", "-fPIC", "-o", "preloaded.so", "preloaded.c", "-ldl", cwd=folder)
     return folder / "preloaded.so"
