@@ -16,8 +16,8 @@ from testbed.small_disk import SmallDisk
 from testbed.support.commands import output_of, run
 
 TOOLS = """
-    bash cat curl dirname env flock git grep head id mkdir nproc paste pkg-config readelf readlink realpath rm sed
-    setpriv sha256sum sort stat true uname
+    bash cat curl dirname env flock git grep head id mkdir mv nproc paste pkg-config readelf readlink realpath rm
+    sed setpriv sha256sum sort stat true uname
 """
 BUILT = "error: the build has started"
 LIBRARIES = {"libuv": "1.48.0", "openssl": "3.0.13", "libnghttp2": "1.59.0"}
@@ -141,6 +141,32 @@ def test_memory_limits_the_jobs(machine, limit, mebibytes, jobs):
     free, allowed = (mebibytes << 10, "max") if limit == "machine" else (1 << 30, mebibytes << 20)
     machine.change({"nproc": "echo 16", "sed": f"echo {free}", "cat": f"echo {allowed}"})
     assert f"--jobs {jobs} " in machine.last_line("build")
+
+
+def test_a_build_keeps_its_number_of_jobs(machine, random):
+    """SwiftPM compiles everything again if the number changes."""
+
+    def jobs(gibibytes):
+        machine.change({"nproc": "echo 16", "sed": f"echo {int(gibibytes * 2**20)}", "cat": "echo max"})
+        return int(re.search(r"--jobs (\d+)", machine.last_line("build"))[1])
+
+    def edit():
+        os.utime(machine.clone / ".build/compiler-jobs", (0, 0))
+
+    assert [jobs(8.2), *(jobs(random.uniform(0.5, 40)) for _ in range(5))] == 6 * [8]
+    for gibibytes, expected in [(7.8, 8), (20, 8), (2.5, 2), (4.5, 2), (9, 8)]:
+        edit()
+        assert jobs(gibibytes) == expected
+    machine.change({"swift": swift(build="kill -9 $$")})
+    assert "lack of memory" in machine.last_line("build")
+    machine.change({"swift": swift()})
+    assert jobs(7.8) == 4
+
+
+@pytest.mark.parametrize("variable", ["OMP_NUM_THREADS", "OMP_THREAD_LIMIT"])
+def test_the_limits_of_openmp_do_not_apply(machine, variable):
+    machine.change({"sed": f"echo {1 << 32}", "cat": "echo max"})
+    assert f"--jobs {len(os.sched_getaffinity(0))} " in machine.last_line("build", **{variable: "1"})
 
 
 def test_only_the_tests_need_venv(machine):

@@ -12,9 +12,10 @@ BUILD_FAILED = 69
 """The exit status after which scripts/test adds nothing to the message of the build."""
 
 
-def toolchain_options(tuning: str = "") -> list[str]:
-    """`tuning` has the arguments of scripts/lib/swift-options."""
-    return subprocess.check_output([REPOSITORY / "scripts/lib/swift-options", *tuning.split()], text=True).split()
+def toolchain_options(scratch_path: Path, tuning: str) -> list[str]:
+    """`tuning` has the other arguments of scripts/lib/swift-options."""
+    command: list[str | Path] = [REPOSITORY / "scripts/lib/swift-options", scratch_path, *tuning.split()]
+    return subprocess.check_output(command, text=True).split()
 
 
 @dataclass
@@ -28,7 +29,7 @@ class Build:
     @cached_property
     def options(self) -> list[str]:
         """Of `swift build` and `swift test`."""
-        return self.required.split() + toolchain_options(self.tuning) if self.required else []
+        return self.required.split() + toolchain_options(self.folder.parent, self.tuning) if self.required else []
 
     def make(self, with_tests: bool = False) -> Path:
         """Builds incrementally. Returns the folder of the binaries."""
