@@ -1,13 +1,14 @@
 /// The parameters of the load.
 public struct LoadPlan {
     public let connections: Int
-    /// Requests per second; 0 for as many as the connections allow.
+    /// Operations per second; 0 for as many as the connections allow.
     public let rate: Int
     /// The share of reads among the requests, spread evenly.
     public let readPercent: Int
     public let count: Int
     public let durationSeconds: Int
-    public let keys: Int
+    /// The number of keys or session logs.
+    public let items: Int
     public let valueSize: Int
 
     public static let prefix = "bench/"
@@ -15,10 +16,10 @@ public struct LoadPlan {
     public static let outageSeconds: Int = 30
 
     public init(
-        connections: Int, rate: Int, readPercent: Int, count: Int, durationSeconds: Int, keys: Int, valueSize: Int
+        connections: Int, rate: Int, readPercent: Int, count: Int, durationSeconds: Int, items: Int, valueSize: Int
     ) {
         (self.connections, self.rate, self.readPercent) = (connections, rate, readPercent)
-        (self.count, self.durationSeconds, self.keys, self.valueSize) = (count, durationSeconds, keys, valueSize)
+        (self.count, self.durationSeconds, self.items, self.valueSize) = (count, durationSeconds, items, valueSize)
     }
 
     public static func key(_ number: Int) -> String {

@@ -44,6 +44,20 @@ def test_a_run_reports_its_keys_and_cleanup_deletes_only_those(bench, started_no
     assert stored(node) == others
 
 
+def test_the_backlog_counts_the_requests_that_are_due_and_have_not_succeeded(bench, node):
+    flags = ["--rate=1000000", "--duration=1", "--connections=2", "--timeline", "--cleanup", "--output=json"]
+    report = json.loads(subprocess.check_output(bench(node, *flags)))
+    successes = [100_000 * number - backlog for number, backlog in enumerate(report["backlog"], 1)]
+    assert len(successes) == 10 and successes == sorted(successes)
+    # One request on each connection ends after the last sample.
+    assert 0 <= report["acknowledged"] - successes[-1] <= 2
+
+
+def test_the_mixed_workload_has_four_reads_for_each_put(bench, node):
+    report = json.loads(subprocess.check_output(bench(node, "--workload=mixed", "--count=101", "--output=json")))
+    assert [report[kind]["answered"] for kind in ("puts", "reads", "operations")] == [21, 80, 101]
+
+
 def test_cleanup_follows_a_signal(bench, node, spawn):
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         command = spawn("env", "--default-signal", *bench(node, "--cleanup", "--rate=200", "--duration=10m"))

@@ -6,24 +6,33 @@ import Load
 import Reactor
 import Transport
 
-/// `raftctl bench`: sends puts and reads, then checks that no acknowledged write is missing.
+/// `raftctl bench`: generates load, then checks that no acknowledged write is missing.
 struct BenchCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench",
-        abstract: "Generates load, then verifies that every node has every acknowledged put.",
+        abstract: "Generates load, then verifies that every node has every acknowledged write.",
         discussion: """
             With --rate, the load is open-loop: requests are scheduled at fixed times, and latency is measured from \
             the scheduled time, including any wait for a free connection. Without it, each connection sends its next \
             request as soon as it has the previous response.
 
-            The keys are bench/00000000 and up, and stay unless you give --cleanup. One that holds other data is \
-            skipped. A run that fills the cluster stops, and deletes the keys that it has written.
+            The workloads puts and mixed write the keys bench/00000000 and up, and skip one that holds other data. \
+            In the workload sessions, each turn appends a step with heap tags to a session log, and reads the log's \
+            last five entries. --rate and --count then count turns. Each run has new logs and heaps under bench/run-.
 
-            Exit status 1 if a node is missing an acknowledged write or cannot be checked, the cluster is full, no \
-            put succeeds, or a run with --count stops after 30 s without a successful request.
+            The data stays unless you give --cleanup. A run that fills the cluster stops, and deletes what it has written.
+
+            Exit status 1 if a node cannot be checked, an acknowledged write is missing, duplicated or out of order, a \
+            turn reads a stale log, the cluster is full, no write succeeds, or a run with --count stops after 30 s \
+            without a successful request.
             """)
 
     @OptionGroup var cluster: ClusterOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "The kind of load. The default is puts, or mixed with --reads.", valueName: "puts|mixed|sessions"))
+    var workload: WorkloadKind?
 
     @Option(help: "The number of connections, each with one request in flight.")
     var connections = 64
@@ -33,9 +42,9 @@ struct BenchCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The percentage of requests that are linearizable reads. The first request is always a put.",
+            "The percentage of requests that are linearizable reads; by default 0, or 80 with --workload mixed. The first request is always a put.",
             valueName: "percent"))
-    var reads = 0
+    var reads: Int?
 
     @Option(help: ArgumentHelp("The total number of requests. Without it, --duration applies.", valueName: "n"))
     var count: Int?
@@ -43,10 +52,13 @@ struct BenchCommand: ClusterCommand {
     @Option(help: ArgumentHelp("How long to run, in seconds or with a unit, such as 2m.", valueName: "time"))
     var duration: TimeSpan = TimeSpan(seconds: 10)
 
-    @Option(help: ArgumentHelp("The number of distinct keys.", valueName: "n"))
-    var keys = 10_000
+    @Option(help: ArgumentHelp("The number of distinct keys; 10000 by default.", valueName: "n"))
+    var keys: Int?
 
-    @Option(help: ArgumentHelp("The size of each value in bytes, at least 24.", valueName: "n"))
+    @Option(help: ArgumentHelp("The number of session logs for --workload sessions; 1000 by default.", valueName: "n"))
+    var sessions: Int?
+
+    @Option(help: ArgumentHelp("The size of each value, or each step's code, in bytes, at least 24.", valueName: "n"))
     var valueSize = 256
 
     @Option(help: ArgumentHelp("The nodes that receive the load.", valueName: "all|leader|followers"))
@@ -55,10 +67,13 @@ struct BenchCommand: ClusterCommand {
     @Flag(help: "Skip the final verification of every node.")
     var skipCheck = false
 
-    @Flag(help: "Delete the keys of this and earlier runs at the end, also after Ctrl-C. With --count 0, do only that.")
+    @Flag(
+        help:
+            "Delete the workload's data of this and earlier runs at the end, also after Ctrl-C. With --count 0, do only that."
+    )
     var cleanup: Bool = false
 
-    @Flag(help: "With --output json, add the number of acknowledged puts in each 100 ms.")
+    @Flag(help: "With --output json, add the acknowledged writes and the backlog of each 100 ms.")
     var timeline: Bool = false
 
     /// For `scripts/loadtest`: adds ``LoadResult/gaps`` and the start time to the JSON output.
@@ -70,34 +85,45 @@ struct BenchCommand: ClusterCommand {
             throw ValidationError("--connections must be 1 to 10000")
         }
         guard (0...10_000_000).contains(rate) else { throw ValidationError("--rate must be 0 to 10000000") }
-        guard (0...100).contains(reads) else { throw ValidationError("--reads must be 0 to 100") }
+        guard (0...100).contains(reads ?? 0) else { throw ValidationError("--reads must be 0 to 100") }
         guard (1...86_400).contains(duration.seconds) else {
             throw ValidationError("--duration must be 1 to 86400 seconds")
         }
         guard count.map({ (1...1_000_000_000).contains($0) || $0 == 0 && cleanup }) ?? true else {
             throw ValidationError("--count must be 1 to 1000000000, or 0 with --cleanup")
         }
-        guard (1...10_000_000).contains(keys) else { throw ValidationError("--keys must be 1 to 10000000") }
+        guard (1...10_000_000).contains(keys ?? 1) else { throw ValidationError("--keys must be 1 to 10000000") }
+        guard (1...1_000_000).contains(sessions ?? 1) else { throw ValidationError("--sessions must be 1 to 1000000") }
+        guard kind == .mixed || reads ?? 0 == 0 else {
+            throw ValidationError("--workload \(kind) has no --reads: omit it, or give --workload mixed")
+        }
+        guard kind != .sessions || keys == nil else {
+            throw ValidationError("--workload sessions has no --keys: give --sessions")
+        }
+        guard kind == .sessions || sessions == nil else {
+            throw ValidationError("--sessions needs --workload sessions")
+        }
         guard (24...1 << 20).contains(valueSize) else {
             throw ValidationError("--value-size must be 24 to 1048576 bytes")
         }
     }
 
     func run(on client: ClusterClient) throws {
-        guard count != 0 else { return try cleanUp(on: client) }
+        let data: any BenchData =
+            kind == .sessions ? BenchSessions(client: client, plan: plan) : BenchKeys(client: client, plan: plan)
+        guard count != 0 else { return try cleanUp(data) }
         let nodes = client.nodes
         let found = BenchNodes.currentMembers(among: try client.members())
         let members = try BenchNodes(found, nodes)
         let targets = try targets(among: members, nodes.access)
         // The cleanup must survive the loss of the node in --endpoints.
         try client.learnEndpoints()
-        let stored = try BenchKeys(client: client).list()
+        let load = try data.prepare()
         let generator = LoadGenerator(
             on: nodes.loop,
             connections: (0..<connections).map {
                 nodes.client(at: targets[$0 % targets.count].endpoint) { $0.maxInFlight = 1 }
-            }, plan: plan, foreignKeys: Set(stored.filter { $0.sequence == nil }.map(\.number)),
-            onProgress: StandardIO.progress)
+            }, plan: plan, workload: load, onProgress: StandardIO.progress)
         let interruption = try Interruption(on: nodes.loop, onSignal: generator.stop)
         defer { interruption.end() }
         let monitor = LeaderMonitor(nodes, addresses: found.filter { $0.status != nil }.map(\.endpoint))
@@ -109,28 +135,32 @@ struct BenchCommand: ClusterCommand {
         // A full cluster rejects the writes of applications, so it does not wait for the check.
         let isFull = result.spaceError != nil
         let checker = WriteCheck(nodes: nodes, members: members, interruption: interruption)
-        let check = skipCheck || isFull ? nil : checker.run(generator.ledger)
-        var tally = KeyTally(left: generator.writtenKeys.union(stored.filter { $0.sequence != nil }.map(\.number)))
+        let check = skipCheck || isFull ? nil : checker.run(data)
         var problems = problems(of: result)
         do {
-            if cleanup || isFull { try delete(on: client, &tally) { cleanup || generator.writtenKeys.contains($0) } }
+            if cleanup || isFull { try data.delete(includingEarlierRuns: cleanup) }
         } catch let failure as ToolFailure {
-            problems.append("cannot delete the keys: \(failure.message). Retry with `\(BenchKeys.cleanupCommand)`")
+            problems.append(
+                "cannot delete the \(kind.itemNoun)s: \(failure.message). Retry with `\(data.cleanupCommand)`")
         }
 
         let report = BenchReport(
-            plan: plan, result: result, check: check, loaded: targets.prefix(min(connections, result.sent)).map(\.id),
-            keys: tally, isInterrupted: interruption.isReceived, showsTimeline: timeline)
+            workload: kind, plan: plan, result: result, check: check,
+            loaded: targets.prefix(min(connections, generator.begunCount)).map(\.id), data: data,
+            isInterrupted: interruption.isReceived, showsTimeline: timeline)
         StandardIO.endProgress()
         Console.say(cluster.output == .json ? report.json : report.text)
         for problem in problems { Console.complain(problem) }
         if !problems.isEmpty || check?.isClean == false { throw ExitCode.failure }
     }
 
+    private var kind: WorkloadKind { workload ?? (reads ?? 0 > 0 ? .mixed : .puts) }
+
     private var plan: LoadPlan {
         LoadPlan(
-            connections: connections, rate: rate, readPercent: reads, count: count ?? Int.max,
-            durationSeconds: count == nil ? Int(duration.seconds) : 86_400, keys: keys, valueSize: valueSize)
+            connections: connections, rate: rate, readPercent: reads ?? (kind == .mixed ? 80 : 0),
+            count: count ?? Int.max, durationSeconds: count == nil ? Int(duration.seconds) : 86_400,
+            items: kind == .sessions ? sessions ?? 1_000 : keys ?? 10_000, valueSize: valueSize)
     }
 
     /// The addresses that receive the load. Warns of each member that is unreachable.
@@ -150,29 +180,33 @@ struct BenchCommand: ClusterCommand {
 
     private func problems(of result: LoadResult) -> [String] {
         if let reason = result.spaceError {
-            return ["the run stopped because the cluster is full (\(reason)). Lower --keys or --value-size"]
+            let options = kind == .sessions ? "--duration, --count" : "--keys"
+            return ["the run stopped because the cluster is full (\(reason)). Lower \(options) or --value-size"]
         }
         if result.isAbandoned {
             return ["the run stopped because no request succeeded for \(LoadPlan.outageSeconds) s: see the errors"]
         }
-        let (kind, latency) = reads == 100 ? ("read", result.reads) : ("put", result.puts)
-        return latency.count == 0 && !result.errors.isEmpty ? ["no \(kind) succeeded: see the errors"] : []
-    }
-
-    private func cleanUp(on client: ClusterClient) throws {
-        var tally = KeyTally(left: [])
-        try delete(on: client, &tally) { _ in true }
-        StandardIO.endProgress()
-        let document: JSONValue = ["keys_left": JSONValue(UInt64(0)), "keys_deleted": JSONValue(UInt64(tally.deleted))]
-        Console.say(cluster.output == .json ? document.text : "\(ShownText.count(tally.deleted, "key")) deleted")
-    }
-
-    private func delete(on client: ClusterClient, _ tally: inout KeyTally, where isSelected: (Int) -> Bool) throws {
-        try BenchKeys(client: client).delete(where: isSelected) { numbers in
-            tally.deleted += numbers.count
-            tally.left.subtract(numbers)
+        if let stale = result.errors[SessionWorkload.staleRead] {
+            return [
+                "\(ShownText.count(stale, "read")) lacked an acknowledged append: check that nothing else deletes or caches the logs under \(SessionRun.commonPrefix)"
+            ]
         }
-        tally.left = tally.left.filter { !isSelected($0) }
+        let (noun, latency) = reads == 100 ? ("read", result.reads) : (kind.writeNoun, result.writes)
+        guard !result.errors.isEmpty else { return [] }
+        if latency.count == 0 { return ["no \(noun) succeeded: see the errors"] }
+        return result.operations.count == 0 ? ["no \(kind.operationNoun) succeeded: see the errors"] : []
+    }
+
+    private func cleanUp(_ data: any BenchData) throws {
+        try data.delete(includingEarlierRuns: true)
+        StandardIO.endProgress()
+        var document = JSONObject()
+        for tally in data.tallies {
+            document["\(tally.noun)s_left"] = JSONValue(UInt64(tally.left))
+            document["\(tally.noun)s_deleted"] = JSONValue(UInt64(tally.deleted))
+        }
+        let counts = data.tallies.map { ShownText.count($0.deleted, $0.noun) }.joined(separator: " and ")
+        Console.say(cluster.output == .json ? JSONValue.object(document).text : "\(counts) deleted")
     }
 }
 

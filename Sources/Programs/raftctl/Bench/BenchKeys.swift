@@ -3,18 +3,63 @@ import HTTP
 import Load
 
 /// The keys of load tests in a cluster. They are recognized by name and value, so that no other key is deleted.
-struct BenchKeys {
-    static let listTarget: String = "/v1/kv?prefix=\(RequestTarget.percentEncoded(LoadPlan.prefix.utf8))"
-    static let cleanupCommand: String = "raftctl bench --cleanup --count 0"
+final class BenchKeys: BenchData {
+    private static let listTarget: String = "/v1/kv?prefix=\(RequestTarget.percentEncoded(LoadPlan.prefix.utf8))"
     /// The most operations of a transaction.
     private static let batchCount: Int = 128
     /// A put that has timed out can still commit, so the keys are listed again after each pass.
     private static let maximumPasses: Int = 5
 
-    let client: ClusterClient
+    let checkedKinds: [Discrepancies.Kind] = [.missing]
+    let cleanupCommand: String = "raftctl bench --cleanup --count 0"
+
+    private let client: ClusterClient
+    private let plan: LoadPlan
+    private var workload: KeyWorkload?
+    /// The numbers of the keys that earlier runs have left.
+    private var earlier: Set<Int> = []
+    /// The numbers of the keys that are known to be absent after a deletion.
+    private var absent: Set<Int> = []
+    private var deletedCount: Int = 0
+
+    init(client: ClusterClient, plan: LoadPlan) {
+        self.client = client
+        self.plan = plan
+    }
+
+    var highestRevision: UInt64 { workload?.ledger.highestRevision ?? 0 }
+
+    var tallies: [Tally] {
+        let left = earlier.union(workload?.writtenKeys ?? []).subtracting(absent)
+        let first = LoadPlan.key(left.min() ?? 0)
+        let names = left.count == 1 ? first : "\(first) to \(LoadPlan.key(left.max() ?? 0))"
+        return [Tally(noun: "key", deleted: deletedCount, left: left.count, names: names)]
+    }
+
+    func prepare() throws -> any Workload {
+        let stored = try list()
+        earlier = Set(stored.filter { $0.sequence != nil }.map(\.number))
+        let workload = KeyWorkload(plan: plan, foreignKeys: Set(stored.filter { $0.sequence == nil }.map(\.number)))
+        self.workload = workload
+        return workload
+    }
+
+    func compare(_ node: NodeReader) -> Discrepancies? {
+        var stored: [Int: StoredKey] = [:]
+        let isComplete = node.read([Self.listTarget], member: "entries") { _, entries in
+            for key in entries.compactMap(StoredKey.init) { stored[key.number] = key }
+        }
+        return isComplete ? workload?.ledger.discrepancies(in: stored) : nil
+    }
+
+    func delete(includingEarlierRuns: Bool) throws {
+        let written = workload?.writtenKeys ?? []
+        try delete { includingEarlierRuns || written.contains($0) }
+        absent.formUnion(includingEarlierRuns ? written.union(earlier) : written)
+    }
 
     /// The stored keys whose names the load uses, including those of other programs.
-    func list() throws -> [StoredKey] {
+    private func list() throws -> [StoredKey] {
         var keys: [StoredKey] = []
         // discarded: the count
         _ = try PagedList(target: Self.listTarget, member: "entries", isStale: false).forEach(on: client) {
@@ -24,8 +69,7 @@ struct BenchKeys {
     }
 
     /// Deletes the keys of load tests whose numbers are selected.
-    /// - Parameter onDeleted: called with the numbers of each deleted batch.
-    func delete(where isSelected: (Int) -> Bool, onDeleted: ([Int]) -> Void) throws {
+    private func delete(where isSelected: (Int) -> Bool) throws {
         for _ in 0..<Self.maximumPasses {
             let keys = try list().filter { $0.sequence != nil && isSelected($0.number) }
             guard !keys.isEmpty else { return }
@@ -40,7 +84,10 @@ struct BenchKeys {
                     count /= 2
                     continue
                 }
-                if try response.document()["succeeded"]?.bool == true { onDeleted(batch.map(\.number)) }
+                if try response.document()["succeeded"]?.bool == true {
+                    deletedCount += batch.count
+                    absent.formUnion(batch.map(\.number))
+                }
                 start += batch.count
             }
         }

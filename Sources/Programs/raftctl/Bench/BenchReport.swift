@@ -1,28 +1,15 @@
 import Bytes
 import Load
 
-/// The keys of load tests that a run has deleted, and those that it leaves.
-struct KeyTally {
-    /// Their numbers. A put with an unknown outcome counts as stored.
-    var left: Set<Int>
-    var deleted: Int = 0
-
-    var text: String {
-        guard let first = left.min(), let last = left.max() else { return "\(deleted) deleted, none left" }
-        let range = first == last ? LoadPlan.key(first) : "\(LoadPlan.key(first)) to \(LoadPlan.key(last))"
-        return (deleted > 0 ? "\(deleted) deleted, " : "")
-            + "\(left.count) left, \(range); `\(BenchKeys.cleanupCommand)` deletes them"
-    }
-}
-
 /// The results of a benchmark, for output.
 struct BenchReport {
+    let workload: WorkloadKind
     let plan: LoadPlan
     let result: LoadResult
     let check: WriteCheck.Verdict?
     /// The IDs of the nodes that have received requests.
     let loaded: [String]
-    let keys: KeyTally
+    let data: any BenchData
     let isInterrupted: Bool
     let showsTimeline: Bool
 
@@ -32,9 +19,9 @@ struct BenchReport {
 
     /// The kinds of requests that were sent.
     private var kinds: [(name: String, latency: LatencyHistogram)] {
-        [("puts", result.puts), ("reads", result.reads)].filter {
-            $0.0 == "puts" && plan.readPercent < 100 || $0.1.count > 0
-        }
+        let hasWrites = plan.readPercent < 100 || result.writes.count > 0
+        let writes = hasWrites ? [("\(workload.writeNoun)s", result.writes)] : []
+        return result.reads.count > 0 ? writes + [("reads", result.reads)] : writes
     }
 
     private func perSecond(_ latency: LatencyHistogram) -> Double {
@@ -42,36 +29,45 @@ struct BenchReport {
     }
 
     var text: String {
-        let rate = plan.rate == 0 ? "no rate limit" : "\(plan.rate) requests/s offered"
+        let rate = plan.rate == 0 ? "no rate limit" : "\(plan.rate) \(workload.operationNoun)s/s offered"
         var lines = [
-            "\(ShownText.count(plan.connections, "connection")), \(rate), \(ShownText.count(plan.keys, "key")), values of \(plan.valueSize) bytes",
-            "answered      \(result.puts.count + result.reads.count) of \(result.sent) requests in \(BenchReport.fixed(result.seconds, 2)) s",
+            "\(ShownText.count(plan.connections, "connection")), \(rate), \(ShownText.count(plan.items, workload.itemNoun)), values of \(plan.valueSize) bytes",
+            "answered      \(result.writes.count + result.reads.count) of \(result.sent) requests in \(BenchReport.fixed(result.seconds, 2)) s",
         ]
-        for (name, latency) in kinds {
+        for (name, latency) in workload == .sessions ? kinds + [("turns", result.operations)] : kinds {
             let percentiles = BenchReport.percentiles.map {
                 "\($0.name) \(milliseconds(latency.percentile($0.fraction)))"
             }
-            lines.append(
-                "\(name)\(String(repeating: " ", count: 14 - name.count))\(BenchReport.fixed(perSecond(latency), 0))/s")
+            lines.append(Self.row(name, "\(BenchReport.fixed(perSecond(latency), 0))/s"))
             lines.append(
                 "  latency ms  " + (percentiles + ["max \(milliseconds(latency.max))"]).joined(separator: "  "))
+        }
+        if let last = result.backlog.last, let highest = result.backlog.max() {
+            lines.append(Self.row("backlog", "\(last) at the end, at most \(highest)"))
         }
         let errors = result.errors.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
         lines.append("errors        " + (errors.isEmpty ? "none" : errors.joined(separator: ", ")))
         lines.append("leader changes seen: \(result.leaderChanges)")
         lines.append("load sent to  \(loaded.joined(separator: ", "))")
-        lines.append("keys          \(keys.text)")
+        lines += data.tallies.map { Self.row("\($0.noun)s", $0.text(cleanupCommand: data.cleanupCommand)) }
         if let check { lines += describe(check) }
         if isInterrupted, check == nil { lines.append("check         skipped: the run was interrupted") }
         return lines.joined(separator: "\n")
+    }
+
+    private static func row(_ name: String, _ text: String) -> String {
+        name + String(repeating: " ", count: 14 - name.count) + text
     }
 
     private func describe(_ check: WriteCheck.Verdict) -> [String] {
         if check.isClean {
             return ["check         every acknowledged write is on \(check.checked.joined(separator: ", "))"]
         }
-        var lines = ["check FAILED  \(ShownText.count(check.missing, "acknowledged write")) missing"]
-        lines += check.examples.map { "  \($0)" }
+        let counts = data.checkedKinds.map {
+            "\(ShownText.count(check.discrepancies.count(of: $0), "acknowledged write")) \($0.rawValue)"
+        }
+        var lines = ["check FAILED  \(counts.joined(separator: ", "))"]
+        lines += check.discrepancies.examples.map { "  \($0)" }
         if !check.checked.isEmpty { lines.append("  checked: \(check.checked.joined(separator: ", "))") }
         lines += check.unreachable.map { "  not checked: \($0)" }
         return lines
@@ -87,11 +83,12 @@ struct BenchReport {
     var json: String {
         var writer = JSONWriter()
         writer.beginObject()
+        pair("workload", .string(workload.rawValue), &writer)
         pair("connections", plan.connections, &writer)
         pair("rate", plan.rate, &writer)
         pair("sent", result.sent, &writer)
         pair("seconds", result.seconds, &writer)
-        for (name, latency) in kinds {
+        for (name, latency) in kinds + [("operations", result.operations)] {
             writer.key(name)
             writer.beginObject()
             pair("answered", Int(latency.count), &writer)
@@ -99,25 +96,29 @@ struct BenchReport {
             pairs(of: latency, &writer)
             writer.endObject()
         }
-        // The puts once more, where release 0.1 had them.
-        pair("acknowledged", Int(result.puts.count), &writer)
-        pair("puts_per_second", perSecond(result.puts), &writer)
-        pairs(of: result.puts, &writer)
+        pair("acknowledged", Int(result.writes.count), &writer)
+        if workload != .sessions {
+            // The puts once more, where release 0.1 had them.
+            pair("puts_per_second", perSecond(result.writes), &writer)
+            pairs(of: result.writes, &writer)
+        }
         writer.key("errors")
         writer.beginObject()
         for (kind, count) in result.errors.sorted(by: { $0.key < $1.key }) { pair(kind, count, &writer) }
         writer.endObject()
         pair("leader_changes", result.leaderChanges, &writer)
         if let check {
-            pair("missing", check.missing, &writer)
+            for kind in data.checkedKinds { pair(kind.rawValue, check.discrepancies.count(of: kind), &writer) }
             pair("nodes_checked", check.checked.count, &writer)
             pair("nodes_unreachable", check.unreachable.count, &writer)
             pair("checked", .array(check.checked.map(JSONValue.string)), &writer)
             pair("not_checked", .array(check.unreachable.map(JSONValue.string)), &writer)
         }
         pair("loaded", .array(loaded.map(JSONValue.string)), &writer)
-        pair("keys_left", keys.left.count, &writer)
-        pair("keys_deleted", keys.deleted, &writer)
+        for tally in data.tallies {
+            pair("\(tally.noun)s_left", tally.left, &writer)
+            pair("\(tally.noun)s_deleted", tally.deleted, &writer)
+        }
         pair("stopped", stopReason, &writer)
         pair("longest_gap_ms", Double(result.longestGap.count) / 1_000_000, &writer)
         pair("longest_gap_at_ms", Double(result.longestGap.lowerBound) / 1_000_000, &writer)
@@ -125,7 +126,10 @@ struct BenchReport {
             pair("started_at_ns", JSONValue(result.startedAt), &writer)
             pair("gaps_ns", .array(gaps.map { .array([JSONValue($0.lowerBound), JSONValue($0.upperBound)]) }), &writer)
         }
-        if showsTimeline { pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer) }
+        if showsTimeline {
+            pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer)
+            pair("backlog", .array(result.backlog.map { JSONValue(UInt64($0)) }), &writer)
+        }
         writer.endObject()
         return String(decoding: writer.bytes, as: UTF8.self)
     }
