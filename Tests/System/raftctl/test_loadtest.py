@@ -21,6 +21,7 @@ from testbed.support.waiting import eventually
 SCRIPT = REPOSITORY / "scripts/loadtest"
 SHORT = ["--from=100", "--steps=1", "--duration=1", "--connections=6"]
 NODES = ["node1", "node2", "node3"]
+UNITS = {"puts": "puts/s", "mixed": "requests/s", "sessions": "turns/s"}
 
 
 @pytest.fixture(autouse=True)
@@ -50,7 +51,10 @@ def charts(report):
 
 
 def keys(node, token=None):
-    return [entry["key"] for entry in api(node, token).ask("GET", "/v1/kv").json()["entries"]]
+    """Also the names of session logs and tagged heaps."""
+    found = [entry["key"] for entry in api(node, token).ask("GET", "/v1/kv").json()["entries"]]
+    found += api(node, token).ask("GET", "/v1/sessions").json()["sessions"]
+    return found + [item["heap"] for item in api(node, token).ask("GET", "/v1/heaps").json()["results"]]
 
 
 def data_folder(output):
@@ -77,24 +81,39 @@ def test_a_running_cluster_is_verified_and_keeps_only_its_own_keys(member):
     assert keys(member) == ["bench/00000001"] and api(member).get("bench/00000001").text == "mine"
 
 
+@pytest.mark.parametrize(("workload", "write"), [("mixed", "puts"), ("sessions", "appends")])
+def test_another_workload_has_reads_and_its_own_unit(member, workload, write):
+    status, output = load("--endpoints", member.cluster_address, f"--workload={workload}", "--max-p99=0.001")
+    assert status == 0, output
+    results, report = written()
+    (step,) = results["steps"]
+    assert results["workload"] == workload and results["verified_writes"] == step[write]["answered"] > 0
+    assert step["reads"]["answered"] > 0 and f"offered load, {UNITS[workload]}" in report
+    assert results["objective_per_second"] is None and "No step met the objective, a p99 of 0.001 ms" in output
+    assert keys(member) == []
+
+
 @pytest.mark.extended
 def test_own_nodes_saturate_and_ignore_the_cluster_of_the_shell(member, monkeypatch):
     monkeypatch.setenv("RAFTD_JOIN", member.cluster_address)
     monkeypatch.setenv("RAFTCTL_ENDPOINTS", member.cluster_address)
     monkeypatch.setenv("RAFTCTL_CA", "absent.pem")
-    status, output = load("--from=500000", "--steps=4", "--connections=3")
+    status, output = load("--from=500000", "--steps=3", "--connections=3")
     assert status == 0, output
     results, _ = written()
-    assert [(sorted(step["loaded"]), sorted(step["checked"])) for step in results["steps"]] == 2 * [(NODES, NODES)]
+    assert [(sorted(step["loaded"]), sorted(step["checked"])) for step in results["steps"]] == 3 * [(NODES, NODES)]
+    assert [step["rate"] for step in results["steps"]][:2] == [500_000, 1_000_000]
     assert results["saturation_per_second"] == max(step["puts_per_second"] for step in results["steps"])
-    assert results["sustained_per_second"] is None and "Saturates at" in output
+    assert results["sustained_per_second"] in (None, results["steps"][2]["rate"]) and "Saturates at" in output
+    assert results["steps"][2]["rate"] < 500_000 and "Raise --steps" in output
     assert member.status()["peers"] == []
     assert_own_nodes_are_gone(output)
 
 
 @pytest.mark.extended
-def test_a_killed_leader_shows_as_a_gap():
-    status, output = load("--kill-leader", "--duration=5")
+@pytest.mark.parametrize("workload", UNITS)
+def test_a_killed_leader_shows_as_a_gap(workload):
+    status, output = load("--kill-leader", "--duration=5", f"--workload={workload}")
     assert status == 0, output
     results, report = written()
     failover = results["failover"]
@@ -137,14 +156,15 @@ def test_removed_nodes_are_skipped_and_urls_may_end_in_a_slash(steady_cluster):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("signal", [SIGINT, SIGTERM, SIGHUP])
-def test_a_signal_leaves_no_keys(member, spawn, signal):
-    flags = [*SHORT, "--duration=600", "--endpoints", member.cluster_address]
+@pytest.mark.parametrize("workload", ["puts", "sessions"])
+def test_a_signal_leaves_no_keys(member, spawn, signal, workload):
+    flags = [*SHORT, f"--workload={workload}", "--duration=600", "--endpoints", member.cluster_address]
     script = spawn("env", "--default-signal", SCRIPT, *flags)
     eventually("the load to begin", lambda: keys(member))
     os.killpg(script.process.pid, signal)
     assert script.wait() == 128 + signal, script.output
     assert keys(member) == []
-    assert written()[0]["problems"] == ["Interrupted at 100 puts/s."] and "Verified" not in script.output
+    assert written()[0]["problems"] == [f"Interrupted at 100 {UNITS[workload]}."] and "Verified" not in script.output
 
 
 @pytest.mark.extended
@@ -179,13 +199,14 @@ def test_an_unverified_node_fails_the_test(steady_cluster):
 
 
 @pytest.mark.extended
-def test_a_secured_cluster_needs_the_variables_of_raftctl(programs, tmp_path, monkeypatch):
+@pytest.mark.parametrize("workload", UNITS)
+def test_a_secured_cluster_needs_the_variables_of_raftctl(programs, tmp_path, monkeypatch, workload):
     with secure_cluster(programs, tmp_path) as secure:
         monkeypatch.setenv("RAFTCTL_CA", str(secure.authority.file))
-        status, output = load("--endpoints", secure.cluster.endpoints)
+        status, output = load("--endpoints", secure.cluster.endpoints, f"--workload={workload}")
         assert status != 0 and "token" in output, output
         monkeypatch.setenv("RAFTCTL_TOKEN", secure.token)
-        status, output = load("--endpoints", secure.cluster.endpoints)
+        status, output = load("--endpoints", secure.cluster.endpoints, f"--workload={workload}")
         assert status == 0 and "on node1, node2, node3" in output, output
         assert secure.token not in f"{output}{written()}"
         assert keys(secure.cluster.wait_leader(), secure.token) == []
@@ -209,6 +230,12 @@ def test_an_unreachable_cluster_gets_no_report(folder):
         "--duration=soon",
         "--connections=-1",
         "--value-size=23",
+        "--workload=heaps",
+        "--reads=100",
+        "--reads=50 --workload=sessions",
+        "--sessions=5",
+        "--max-p99=0",
+        "--max-p99=nan",
         "--endpoints=",
         "--kill-leader --endpoints=127.0.0.1:0",
         "--output-dir=/dev/null/results",

@@ -14,11 +14,12 @@ from testbed.cluster import Cluster
 from .failover import Kill
 from .results import Results
 from .steps import HEAD, Step, bench_command
+from .workload import Workload
 
-MAX_KEYS = 10_000_000
-"""The limit of `raftctl bench --keys`. Each put needs its own key, since only a key's last write can be verified."""
+MAX_OPERATIONS = 10_000_000
+"""Of one step: the limit of `raftctl bench --keys`."""
 MIN_FAILOVER_RATE = 100
-"""Resolves a gap to 10 ms."""
+"""In writes per second. Resolves a gap to 10 ms."""
 
 
 class Stopped(Exception):
@@ -30,10 +31,18 @@ class Stopped(Exception):
 
 
 class Driver:
-    """Takes over SIGINT, SIGTERM and SIGHUP, and forwards them to `raftctl bench`, which then deletes its keys."""
+    """Takes over SIGINT, SIGTERM and SIGHUP, and forwards them to `raftctl bench`, which then deletes its data."""
 
     def __init__(self, raftctl: Path, options: argparse.Namespace):
-        self.results = Results(options.endpoints, options.connections, options.value_size, options.duration)
+        self._workload = Workload.of(options)
+        self.results = Results(
+            options.endpoints,
+            options.connections,
+            options.value_size,
+            options.duration,
+            self._workload,
+            options.max_p99,
+        )
         self._raftctl = raftctl
         self._options = options
         self._bench: children.Child | None = None
@@ -48,22 +57,24 @@ class Driver:
         return 128 + self._signal if self._signal else 0
 
     def raise_load(self, endpoints: str) -> None:
-        """Doubles the rate until two steps in a row fall short, since one stall is not saturation. Raises Stopped."""
-        print(HEAD, flush=True)
-        for number in range(self._options.steps):
-            rate = self._options.start << number
-            if len(self.results.saturated) == 2 or rate * self._options.duration > MAX_KEYS:
+        """Runs the steps that the search asks for, up to --steps. Raises Stopped."""
+        print(f"{HEAD}  backlog", flush=True)
+        for _ in range(self._options.steps):
+            rate = self.results.search.next_rate(self._options.start, MAX_OPERATIONS // self._options.duration)
+            if rate is None:
                 return
             step = self._measure(endpoints, rate)
             self.results.steps.append(step)
-            print(step, flush=True)
+            print(f"{step}  {'grows' if step.backlog.grows else 'steady'}", flush=True)
 
     def fail_over(self, cluster: Cluster) -> None:
         """Kills the leader after a third of a step, and restarts it after the election. Raises Stopped."""
-        best = self.results.sustained or self.results.steps[0]
-        rate = max(MIN_FAILOVER_RATE, int(best.offered if best.is_sustained else best.achieved) // 2)
+        sustained = self.results.search.sustained
+        best = sustained.offered if sustained else int(min(step.achieved for step in self.results.steps))
+        write_percent = 100 - self._workload.reads
+        rate = max(MIN_FAILOVER_RATE * 100 // write_percent, best // 2)
         count = rate * self._options.duration
-        kill_index = cluster.wait_caught_up() + count // 3
+        kill_index = cluster.wait_caught_up() + count * write_percent // 100 // 3
         kills: list[tuple[str, int, int]] = []
 
         def kill_leader(bench: children.Child) -> None:
@@ -80,7 +91,7 @@ class Driver:
 
         print("Killing the leader during one more step.", flush=True)
         # With --count, the load outlasts an election of any length.
-        flags = ["--to=followers", "--timeline", "--gaps", f"--count={count}"]
+        flags = ["--to=followers", "--gaps", f"--count={count}"]
         step = self._measure(cluster.endpoints, rate, *flags, meanwhile=kill_leader)
         began, gaps = step.result.pop("started_at_ns"), step.result.pop("gaps_ns")
         for node, killed_at, restarted_at in kills:
@@ -100,7 +111,8 @@ class Driver:
         self, endpoints: str, rate: int, *flags: str, meanwhile: Callable[[children.Child], None] = lambda _: None
     ) -> Step:
         command = bench_command(self._raftctl, endpoints, self._options, rate)
-        command += [f"--keys={rate * self._options.duration}", f"--value-size={self._options.value_size}", "--cleanup"]
+        command += self._workload.flags(min(rate * self._options.duration, MAX_OPERATIONS))
+        command += [f"--value-size={self._options.value_size}", "--timeline", "--cleanup"]
         with tempfile.TemporaryFile() as output:
             bench = self._bench = children.start([*command, *flags], stdout=output)
             try:
@@ -112,19 +124,23 @@ class Driver:
                 children.stop(bench)
             output.seek(0)
             step = _parse(output.read())
-        if step and status == 0 and not self._signal and not step.result["keys_left"]:
+        if step and "backlog" not in step.result:
+            raise Stopped(1, f"{self._raftctl} is older than this script. Run scripts/build, or change RAFTD_BIN_DIR.")
+        if step and status == 0 and not self._signal and not step.leaves_data:
             return step
 
         self.results.failed = step
-        problems = _problems(step) if step else []
+        problems = _problems(step, self._workload) if step else []
+        at = f"at {rate:,} {self._workload.unit}"
         if self._signal:
-            problems.insert(0, f"Interrupted at {rate:,} puts/s.")
+            problems.insert(0, f"Interrupted {at}.")
         elif not problems:
-            problems.append(f"raftctl bench exited with status {status} at {rate:,} puts/s. See its message on stderr.")
-        may_leave_keys = step.result["keys_left"] if step else status < 0
-        if may_leave_keys and self._options.endpoints:
+            problems.append(f"raftctl bench exited with status {status} {at}. See its message on stderr.")
+        may_leave_data = step.leaves_data if step else status < 0
+        if may_leave_data and self._options.endpoints:
             problems.append(
-                f"Keys may remain under bench/. Delete them: raftctl bench --cleanup --count 0 --endpoints {endpoints}"
+                f"{self._workload.data.capitalize()} may remain under bench/. "
+                f"Delete them: {self._workload.cleanup_command} --endpoints {endpoints}"
             )
         raise Stopped(self.interrupted_status or max(status, 1), *problems)
 
@@ -135,17 +151,21 @@ def _parse(output: bytes) -> Step | None:
         result = json.loads(output)
     except ValueError:
         return None
-    return Step(result) if "puts" in result else None
+    return Step(result) if "acknowledged" in result else None
 
 
-def _problems(step: Step) -> list[str]:
+def _problems(step: Step, workload: Workload) -> list[str]:
     result = step.result
-    at = f"at {step.offered:,} puts/s"
+    at = f"at {step.offered:,} {workload.unit}"
     problems = [f"Not verified: {reason}" for reason in result.get("not_checked") or []]
-    if missing := result.get("missing"):
-        problems.append(f"Acknowledged writes are missing {at}: {missing:,}. Rerun with no other writer of bench/.")
+    for kind in ("missing", "duplicated", "reordered"):
+        if count := result.get(kind):
+            problems.append(f"Acknowledged writes are {kind} {at}: {count:,}. Rerun with no other writer of bench/.")
+    if count := result["errors"].get("stale read"):
+        problems.append(f"Reads lacked an acknowledged append {at}: {count:,}. Rerun with no other writer of bench/.")
     if result["stopped"] == "full":
         problems.append(f"The cluster became full {at}. Lower --value-size or --duration, or add capacity.")
     elif not result["stopped"] and not result["acknowledged"]:
-        problems.append(f"No put succeeded {at}: {', '.join(result['errors'])}. Check raftctl status and your token.")
+        errors = ", ".join(result["errors"])
+        problems.append(f"No {workload.write} succeeded {at}: {errors}. Check raftctl status and your token.")
     return problems

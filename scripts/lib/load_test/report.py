@@ -1,14 +1,16 @@
 """The report: one HTML file without scripts or external resources."""
 
+import math
 from html import escape
 
+from .backlog import INTERVALS_PER_SECOND
 from .charts import Axis, Line, Mark, chart
 from .failover import Kill
 from .results import Results
+from .search import RESERVE, Search
 from .steps import COLUMNS, Step
+from .workload import Workload
 
-TIMELINE_SECONDS = 0.1
-"""The interval of `raftctl bench --timeline`."""
 STYLE = """
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
 body { max-width: 1080px; margin: 2rem auto; padding: 0 1rem }
@@ -39,9 +41,9 @@ tr > :nth-last-child(-n + 3) { text-align: left; white-space: normal }
 
 def page(results: Results) -> str:
     target = f"The cluster at {results.endpoints}" if results.endpoints else "Three nodes and the load on one machine"
-    charts = _load_charts(results.steps) if results.steps else []
+    charts = _load_charts(results.search, results.workload.unit) if results.steps else []
     if results.failover and results.kill:
-        charts.append(_failover_chart(results.failover, results.kill))
+        charts.append(_failover_chart(results.failover, results.kill, results.workload))
     return f"""<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -49,19 +51,23 @@ def page(results: Results) -> str:
 <title>raftd load test</title>
 <style>{STYLE}</style>
 <h1>raftd load test</h1>
-<p>{escape(target)} · {results.value_size:,}-byte values · {results.connections} connections ·
+<p>{results.workload.description}<br>
+{escape(target)} · {results.value_size:,}-byte values · {results.connections} connections ·
 {results.duration} s per step · {results.started:%Y-%m-%d %H:%M %Z}</p>
 {"".join(f'<p class="problem">{escape(problem)}</p>' for problem in results.problems)}
 <ul>{"".join(f"<li>{escape(finding)}</li>" for finding in results.findings)}</ul>
 <div class="charts">{"".join(charts)}</div>
 <div class="table">{_table(results)}</div>
-<p>A step is sustained if it achieves 95 % of the offered load. Latency counts from the time when a put was due, so it
-includes the wait for a free connection.</p>
+<p>A step is sustained if its backlog does not grow, apart from one stall, and its rate is at least {RESERVE * 100:g} %
+below the throughput of the overloaded steps. Latency counts from the time when an operation was due, so it includes the
+wait for a free connection.</p>
 </html>"""
 
 
-def _load_charts(steps: list[Step]) -> list[str]:
-    load = Axis("offered load, puts/s", [step.offered for step in steps], is_logarithmic=True)
+def _load_charts(search: Search, unit: str) -> list[str]:
+    steps = sorted(search.steps, key=lambda step: step.offered)
+    doublings = range(math.ceil(math.log2(steps[-1].offered / steps[0].offered)) + 1)
+    load = Axis(f"offered load, {unit}", [steps[0].offered << number for number in doublings], is_logarithmic=True)
     throughput = [
         Line("offered", "guide", [(step.offered, step.offered) for step in steps]),
         Line("achieved", "first", [(step.offered, step.achieved) for step in steps]),
@@ -70,15 +76,35 @@ def _load_charts(steps: list[Step]) -> list[str]:
         Line("p50", "first", [(step.offered, step.p50) for step in steps]),
         Line("p99", "second", [(step.offered, step.p99) for step in steps]),
     ]
+    if search.max_p99:
+        latency.append(Line("objective", "guide", [(rate, search.max_p99) for rate in (load.ticks[0], load.ticks[-1])]))
     return [
-        chart(title, load, Axis.logarithmic(unit, [y for line in lines for _, y in line.points]), lines)
-        for title, unit, lines in [("Throughput", "puts/s", throughput), ("Latency", "ms", latency)]
+        chart(title, load, Axis.logarithmic(name, [y for line in lines for _, y in line.points]), lines, marks)
+        for title, name, lines, marks in [
+            ("Throughput", unit, throughput, _limit("sustained", search.sustained, load)),
+            (
+                "Latency",
+                "ms",
+                latency,
+                _limit("objective", search.within_objective, load) or _limit("sustained", search.sustained, load),
+            ),
+        ]
     ]
 
 
-def _failover_chart(step: Step, kill: Kill) -> str:
+def _limit(name: str, step: Step | None, load: Axis) -> list[Mark]:
+    """A line at the step's rate, with its label on the side that has more space."""
+    if not step:
+        return []
+    return [
+        Mark(f"{name}: {step.offered:,}", "end" if load.place(step.offered, 0, 100) > 50 else "start", step.offered)
+    ]
+
+
+def _failover_chart(step: Step, kill: Kill, workload: Workload) -> str:
+    offered = step.offered * (100 - workload.reads) / 100
     # The last interval is incomplete.
-    rates = [count / TIMELINE_SECONDS for count in step.result["timeline"][:-1]]
+    rates = [count * INTERVALS_PER_SECOND for count in step.result["timeline"][:-1]]
     seconds = step.result["seconds"]
     marks = [
         Mark(f"{name}: {length:,.0f} ms", style, start / 1000, (start + length) / 1000)
@@ -94,10 +120,12 @@ def _failover_chart(step: Step, kill: Kill) -> str:
     return chart(
         "Failover",
         Axis.linear("seconds since the load began", max(seconds, kill.restarted_at_ms / 1000)),
-        Axis.linear("puts/s, per 100 ms", max([step.offered, *rates])),
+        Axis.linear(f"{workload.write}s/s, per 100 ms", max([offered, *rates])),
         [
-            Line("offered", "guide", [(0, step.offered), (seconds, step.offered)]),
-            Line("achieved", "first", [((index + 0.5) * TIMELINE_SECONDS, rate) for index, rate in enumerate(rates)]),
+            Line("offered", "guide", [(0, offered), (seconds, offered)]),
+            Line(
+                "achieved", "first", [((index + 0.5) / INTERVALS_PER_SECOND, rate) for index, rate in enumerate(rates)]
+            ),
         ],
         marks,
         columns=2,
@@ -106,12 +134,23 @@ def _failover_chart(step: Step, kill: Kill) -> str:
 
 def _table(results: Results) -> str:
     rows = [_row("th", [*COLUMNS, "loaded", "checked", "result"])]
-    outcomes = [(step, "sustained" if step.is_sustained else "not sustained") for step in results.steps]
+    search = results.search
+    outcomes = [(step, _outcome(step, search)) for step in sorted(results.steps, key=lambda step: step.offered)]
     for step, outcome in [*outcomes, (results.failover, "leader killed"), (results.failed, "failed")]:
         if step:
             nodes = [", ".join(sorted(step.result.get(field) or ["none"])) for field in ("loaded", "checked")]
             rows.append(_row("td", [*step.cells, *nodes, step.result["stopped"] or outcome]))
     return f"<table>{''.join(rows)}</table>"
+
+
+def _outcome(step: Step, search: Search) -> str:
+    if search.is_inconclusive(step):
+        return "stalled"
+    if step.backlog.grows:
+        return "backlog grows"
+    if not search.is_sustained(step):
+        return "no reserve"
+    return "sustained, misses the objective" if search.max_p99 and not search.meets_objective(step) else "sustained"
 
 
 def _row(tag: str, cells: list[str]) -> str:

@@ -2,11 +2,12 @@
 
 from dataclasses import asdict, dataclass, field
 from datetime import datetime
-from itertools import takewhile
 from typing import Any
 
 from .failover import Kill
+from .search import Search
 from .steps import Step
+from .workload import Workload
 
 
 @dataclass
@@ -16,9 +17,12 @@ class Results:
     connections: int
     value_size: int
     duration: int
+    workload: Workload
+    max_p99: float | None
+    """The latency objective, in milliseconds."""
     started: datetime = field(default_factory=lambda: datetime.now().astimezone())
     steps: list[Step] = field(default_factory=list)
-    """The steps that passed, in order of their rates."""
+    """The steps that passed, in the order in which they ran."""
     failover: Step | None = None
     kill: Kill | None = None
     failed: Step | None = None
@@ -26,19 +30,13 @@ class Results:
     problems: list[str] = field(default_factory=list)
 
     @property
-    def saturated(self) -> list[Step]:
-        """The steps after the last sustained one."""
-        return list(takewhile(lambda step: not step.is_sustained, reversed(self.steps)))
-
-    @property
-    def sustained(self) -> Step | None:
-        """The sustained step with the highest rate."""
-        return next((step for step in reversed(self.steps) if step.is_sustained), None)
+    def search(self) -> Search:
+        return Search(self.steps, self.max_p99)
 
     @property
     def saturation(self) -> float | None:
-        """The highest throughput in puts per second, if the load has exceeded it."""
-        return max(step.achieved for step in self.steps) if self.saturated else None
+        """The highest throughput in operations per second, if the load has exceeded it."""
+        return max(step.achieved for step in self.steps) if self.search.overloaded else None
 
     @property
     def passed(self) -> list[Step]:
@@ -51,17 +49,12 @@ class Results:
     @property
     def findings(self) -> list[str]:
         """Sentences for the terminal and the report."""
-        lines = []
-        if self.saturation is not None:
-            lines.append(f"Saturates at {self.saturation:,.0f} puts/s with {self.connections} connections.")
-        elif not self.problems:
-            lines.append("Not saturated. Raise --from or --steps.")
-        if step := self.sustained:
-            lines.append(f"Sustains {step.achieved:,.0f} puts/s with p50 {step.p50:.2f} ms and p99 {step.p99:.2f} ms.")
+        lines = self._limits
         if (step := self.failover) and (kill := self.kill):
             lines += [
-                f"Killed the leader, {kill.killed}, after {kill.killed_at_ms / 1000:.1f} s at {step.offered:,} puts/s. "
-                f"Failover: {kill.kill_gap_ms:,.0f} ms without an acknowledged put. Failed puts: {step.errors:,}.",
+                f"Killed the leader, {kill.killed}, after {kill.killed_at_ms / 1000:.1f} s at {step.offered:,} "
+                f"{self.workload.unit}. Failover: {kill.kill_gap_ms:,.0f} ms without an acknowledged "
+                f"{self.workload.write}. Failed requests: {step.errors:,}.",
                 f"Longest gap in that step, from any cause: {step.result['longest_gap_ms']:,.0f} ms, "
                 f"after {step.result['longest_gap_at_ms'] / 1000:.1f} s.",
             ]
@@ -69,23 +62,53 @@ class Results:
             nodes = set.intersection(*(set(step.result["checked"]) for step in self.passed))
             lines.append(
                 f"Verified all {self.verified_writes:,} acknowledged writes on {', '.join(sorted(nodes))}, "
-                "and deleted their keys."
+                f"and deleted their {self.workload.data}."
             )
         return lines
 
     @property
+    def _limits(self) -> list[str]:
+        search = self.search
+        unit = self.workload.unit
+        lines = []
+        if step := search.sustained:
+            lines.append(f"Sustains {step.offered:,} {unit} with p50 {step.p50:.2f} ms and p99 {step.p99:.2f} ms.")
+        elif not self.problems:
+            lines.append("No step was sustained. Lower --from.")
+        if step := search.within_objective:
+            lines.append(
+                f"Meets the objective, a p99 of {self.max_p99:g} ms, at {step.offered:,} {unit}, with p50 "
+                f"{step.p50:.2f} ms and p99 {step.p99:.2f} ms."
+            )
+        elif self.max_p99 and not self.problems:
+            lines.append(f"No step met the objective, a p99 of {self.max_p99:g} ms. Lower --from, or raise --max-p99.")
+        if self.saturation is not None:
+            lines.append(f"Saturates at {self.saturation:,.0f} {unit} with {self.connections} connections.")
+        elif not self.problems:
+            lines.append("Not saturated. Raise --from or --steps.")
+        if (bounds := search.open_bounds) and not self.problems:
+            lines.append(f"The rates between {bounds[0]:,} and {bounds[1]:,} {unit} are untested. Raise --steps.")
+        return lines
+
+    @property
     def json(self) -> dict[str, Any]:
+        search = self.search
         return {
             "started": self.started.isoformat(timespec="seconds"),
             "endpoints": self.endpoints,
             "connections": self.connections,
             "value_size": self.value_size,
             "duration": self.duration,
+            "workload": self.workload.name,
+            "reads": self.workload.reads,
+            "sessions": self.workload.sessions,
+            "max_p99_ms": self.max_p99,
             "problems": self.problems,
             "saturation_per_second": self.saturation,
-            "sustained_per_second": self.sustained and self.sustained.offered,
+            "sustained_per_second": search.sustained and search.sustained.offered,
+            "objective_per_second": search.within_objective and search.within_objective.offered,
             "verified_writes": self.verified_writes,
-            "steps": [step.result for step in self.steps],
+            "steps": [step.result | {"sustained": search.is_sustained(step)} for step in self.steps],
             "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
             "failed_step": self.failed and self.failed.result,
         }

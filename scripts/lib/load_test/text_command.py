@@ -18,7 +18,7 @@ from load_test.steps import HEAD, Step, add_options, bench_command
 
 def saturation(step: Step, first: Step) -> str | None:
     """The reason why the step's load is too much; None when it is not."""
-    if not step.is_sustained:
+    if step.achieved < 0.95 * step.offered:
         return f"{step.achieved:.0f} of {step.offered} puts a second are acknowledged"
     if step.p99 > 10 * first.p99:
         return (

@@ -1,0 +1,75 @@
+"""Decides from a step's backlog whether the cluster kept up (docs/decisions/0060-load-test.md)."""
+
+import math
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import accumulate, pairwise
+
+INTERVALS_PER_SECOND = 10
+"""Of `raftctl bench --timeline`."""
+TOLERANCE_SECONDS = 0.01
+"""The backlog may grow by the load of this time, since the number of operations in flight varies."""
+TOLERANCE_OPERATIONS = 2
+"""For the rounding at low rates."""
+
+
+@dataclass(frozen=True)
+class Backlog:
+    rate: int
+    """The offered operations per second."""
+    connections: int
+    samples: list[int]
+    """After each interval, the operations that were due but had not succeeded."""
+
+    @cached_property
+    def grows(self) -> bool:
+        """True if it grows, and would also have grown without the worst stall."""
+        without_stall = accumulate(self._changes_outside_stall, lambda level, change: max(0, level + change), initial=0)
+        return self._rises(self.samples) and (self.is_mostly_stalled or self._rises(list(without_stall)[1:]))
+
+    @property
+    def is_mostly_stalled(self) -> bool:
+        """True if too little of the step lies outside its worst stall to show a trend."""
+        return len(self._stall) > len(self.samples) / 2
+
+    @cached_property
+    def throughput(self) -> float:
+        """The successful operations per second, outside the worst stall unless that is most of the step."""
+        changes = self._changes if self.is_mostly_stalled else self._changes_outside_stall
+        return self.rate - sum(changes) / len(changes) * INTERVALS_PER_SECOND
+
+    def _rises(self, levels: list[int]) -> bool:
+        """Compares the lowest levels of the second and the last fifth. In the first, the connections fill; a queue
+        that builds up behind them is growth too."""
+        fifth = max(1, len(levels) // 5)
+        growth = min(levels[-fifth:]) - min(self.connections, *levels[fifth : 2 * fifth])
+        return growth > self.rate * TOLERANCE_SECONDS + TOLERANCE_OPERATIONS
+
+    @cached_property
+    def _changes(self) -> list[int]:
+        return [after - before for before, after in pairwise([0, *self.samples])]
+
+    @property
+    def _changes_outside_stall(self) -> list[int]:
+        return self._changes[: self._stall.start] + self._changes[self._stall.stop :]
+
+    @cached_property
+    def _stall(self) -> range:
+        """The consecutive intervals that fall furthest short of half the mean throughput, or else the slowest one.
+
+        It includes both neighbours, in which the stall begins and ends."""
+        due = [math.ceil(self.rate * index / INTERVALS_PER_SECOND) for index in range(len(self.samples) + 1)]
+        successes = [end - start - change for (start, end), change in zip(pairwise(due), self._changes, strict=True)]
+        # An interval without a success always falls short.
+        threshold = max(1, sum(successes) / len(successes)) / 2
+        runs = []
+        shortfall = 0.0
+        start = 0
+        for index, count in enumerate(successes):
+            if shortfall < 0:
+                shortfall = 0.0
+                start = index
+            shortfall += threshold - count
+            runs.append((shortfall, start, index))
+        _, first, last = max(runs)
+        return range(max(0, first - 1), min(len(successes), last + 2))
