@@ -9,14 +9,25 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
     uses: ./.github/workflows/run.yml
     with:
-      name: quick
+      name: quick-${{ matrix.architecture }}
       command: scripts/test
+      runner: ${{ matrix.runner }}
       minutes: 30
 
   package:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04, image: image }
+          - { architecture: arm64, runner: ubuntu-24.04-arm, image: image-arm64 }
+    runs-on: ${{ matrix.runner }}
     container:
       image: swift:6.3.1-bookworm
       options: --privileged --init # buildah mounts the image's layers.
@@ -35,16 +46,19 @@ jobs:
           version=$(sed -n 's/.*current = "\(.*\)"/\1/p' Sources/Core/StateMachine/Members/Version.swift)
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::the tag must be v$version" && exit 1; }
       - run: scripts/package --image --output dist
+      - name: Keep only one copy of the Python client's wheel
+        if: matrix.architecture != 'amd64'
+        run: rm dist/raftd-*-py3-none-any.whl
       - name: Save the image and the checksums
         working-directory: dist
         run: |
           version=${GITHUB_REF_NAME#v}
-          buildah push "localhost/raftd:$version" "docker-archive:raftd-$version-image.tar:localhost/raftd:$version"
-          gzip --no-name "raftd-$version-image.tar"
-          sha256sum raft* >SHA256SUMS
+          buildah push "localhost/raftd:$version" "docker-archive:raftd-$version-${{ matrix.image }}.tar:localhost/raftd:$version"
+          gzip --no-name "raftd-$version-${{ matrix.image }}.tar"
+          sha256sum raft* >SHA256SUMS-${{ matrix.architecture }}
       - uses: actions/upload-artifact@v4
         with:
-          name: packages
+          name: packages-${{ matrix.architecture }}
           path: dist
           if-no-files-found: error
           overwrite: true
@@ -62,8 +76,12 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
-          name: packages
-      - run: sha256sum --check SHA256SUMS
+          pattern: packages-*
+          merge-multiple: true
+      - run: |
+          cat SHA256SUMS-* >SHA256SUMS
+          rm SHA256SUMS-*
+          sha256sum --check SHA256SUMS
       # The release exists already if the tag was created with it.
       - run: |
           if gh release view "$GITHUB_REF_NAME"; then
