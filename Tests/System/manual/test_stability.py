@@ -26,17 +26,24 @@ def test_the_tables_have_exactly_the_versions_of_the_jobs():
     (first_client,) = find(r'release != "(.+?)"', "Tests/System/compatibility/test_released_clients.py")
     pythons = ordered(find(r'"python=(3\.\d+)', "Tests/System/compatibility/interpreters.py"))
     pinned = dict(re.sub(r"\[.*]", "", pin).split("==") for pin in pins("dev"))
+    suites = find(r'(?:bootstrap|FreshSystem)\(\w+, "(\w+)"', "Tests/System/packaging/*.py")
+    oldest_swift = find(r"Swift version (\d+\.\d+)", "Tests/System/packaging/test_fresh_system.py")
     versions = {
         "Stored data": [each for each in released if (RELEASED / each / "data.tar.xz").exists()],
         "Rolling upgrade and rollback": find(r'LAST_\w+ = "(.+)"', "Tests/System/upgrades/rolling.py"),
         "Released clients and their tests": released[released.index(first_client) :],
-        "Debian on x86-64": [DEBIAN[each] for each in find(r'bootstrap\(\w+, "(\w+)"', "Tests/System/packaging/*.py")],
-        "Swift": find(r"swift:([\d.]+)-", "deploy/container/Containerfile"),
+        "Debian on x86-64": [DEBIAN[each] for each in suites if each != "sid"],
+        "Swift": oldest_swift + find(r"swift:([\d.]+)-", "deploy/container/Containerfile"),
         **{f"`{package}`": [oldest, pinned[package]] for package, (oldest, _) in TESTED.items()},
     }
     expected = {name: ", ".join(ordered(each)) for name, each in versions.items()}
     expected["Python"] = f"{pythons[0]} to {pythons[-1]}"
     assert dict(find(r"(?m)^\| (.+) \| (\d.*) \|$", "docs/stability.md")) == expected
+
+
+def test_the_oldest_swift_of_the_readme_has_a_job():
+    tested = find(r"Swift version (\d+\.\d+)", "Tests/System/packaging/test_fresh_system.py")
+    assert find(r"\[Swift]\S+ ([\d.]+) or later", "README.md") == tested
 
 
 def test_the_readme_links_the_page():

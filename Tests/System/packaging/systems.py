@@ -32,14 +32,32 @@ def publish(repository: Path) -> str:
 
 def bootstrap(system: Path, suite: str, packages: Path, preparation: str, *options: str) -> None:
     """A minimal Debian with a copy of `packages` in its root. `preparation` is a hook of mmdebstrap."""
+    hooks = [f"--customize-hook=copy-in {packages} /", f"--customize-hook={preparation}"]
+    _mmdebstrap(system, suite, "--variant=minbase", *options, "--skip=cleanup/apt", *hooks)
+
+
+def extract(folder: Path, suite: str, architecture: str, packages: str) -> None:
+    """Unpacks packages, separated by commas, with their dependencies. Runs no code of that architecture."""
+    options = [f"--architectures={architecture}", f"--include={packages}", "--skip=check/qemu"]
+    _mmdebstrap(folder, suite, "--variant=extract", *options)
+
+
+def _mmdebstrap(system: Path, suite: str, *options: str) -> None:
     own = next(path for path in SOURCES if path.exists() and path.read_text().strip())
+    text = re.sub("|".join(SUITES), suite, own.read_text())
     sources = system.with_suffix(own.suffix)
-    sources.write_text(re.sub("|".join(SUITES), suite, own.read_text()))
+    sources.write_text(_without_updates(text) if suite == "sid" else text)
     settings = system.with_suffix(".conf")
     settings.write_bytes(subprocess.check_output(["apt-config", "dump", "Acquire"]))
-    command = ["mmdebstrap", "--quiet", "--variant=minbase", *options, f"--aptopt={settings}", "--skip=cleanup/apt"]
-    command += [f"--customize-hook=copy-in {packages} /", f"--customize-hook={preparation}"]
+    command = ["mmdebstrap", "--quiet", *options, f"--aptopt={settings}"]
     subprocess.run([*CONTAINED, *command, suite, system, sources], check=True)
+
+
+def _without_updates(sources: str) -> str:
+    """Debian unstable has no suites for updates, security or backports. Takes either format of apt's sources."""
+    separator = "\n\n" if "Suites:" in sources else "\n"
+    entries = [re.sub(r" sid-\S+", "", entry) for entry in sources.split(separator)]
+    return separator.join(entry for entry in entries if re.search(r"(?m) sid( |$)", entry)) + "\n"
 
 
 def run_without_systemd(system: Path, script: str) -> str:
