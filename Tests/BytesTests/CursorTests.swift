@@ -60,7 +60,7 @@ struct CursorTests {
         #expect(try reader.readUInt32() == 0xDEAD_BEEF)
         #expect(reader.offset == 7)
         #expect(reader.remaining == 8)
-        #expect(try reader.readUInt64() == .max - 1)
+        #expect(try reader.readUInt64() == UInt64.max - 1)
         #expect(reader.isAtEnd)
         try reader.expectEnd()
     }

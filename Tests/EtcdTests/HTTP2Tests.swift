@@ -80,11 +80,20 @@ private enum Frame: UInt8 {
     }
 
     @Test func resetsThatTheClientProvokes() {
+        // Each byte is the field `accept-encoding: gzip, deflate`, which counts as 60 bytes.
+        let largeHead = [UInt8](repeating: 0x90, count: HTTP2Connection.maximumHeaderBytes / 60 + 1)
         expectGuard(few: 900, many: 1100) {
-            $0.map { (place: Int) in
-                Self.request(2 * place + 1) + Frame.windowUpdate(2 * place + 1, [0x7F, 255, 255, 255])
-            }
+            $0.map { (place: Int) in Frame.headers(2 * place + 1, flags: 4, largeHead) }
         }
+    }
+
+    @Test func overflowsOfAStreamsWindow() {
+        func overflows(_ places: Range<Int>) -> [[UInt8]] {
+            places.map { Self.request(2 * $0 + 1) + Frame.windowUpdate(2 * $0 + 1, [0x7F, 255, 255, 255]) }
+        }
+        // nghttp2 1.67 and later end the connection at the first; earlier releases reset the stream.
+        let endsAtOnce = feed([Self.opening] + overflows(0..<1)).isFinished
+        expectGuard(few: endsAtOnce ? 0 : 900, many: 1100) { overflows($0) }
     }
 
     @Test func aStreamThatIsAnsweredEarlyWaitsForItsEnd() {

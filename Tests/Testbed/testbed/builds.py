@@ -1,5 +1,6 @@
 """The builds that tests run on (docs/decisions/0032-build-time.md)."""
 
+import json
 import os
 import subprocess
 from dataclasses import dataclass
@@ -15,7 +16,24 @@ BUILD_FAILED = 69
 def toolchain_options(scratch_path: Path, tuning: str) -> list[str]:
     """`tuning` has the other arguments of scripts/lib/swift-options."""
     command: list[str | Path] = [REPOSITORY / "scripts/lib/swift-options", scratch_path, *tuning.split()]
-    return subprocess.check_output(command, text=True).split()
+    options = subprocess.check_output(command, text=True).split()
+    if _lacks_testing_overlay():
+        options += ["-Xswiftc", "-Xfrontend", "-Xswiftc", "-disable-cross-import-overlays"]
+    return options
+
+
+def _lacks_testing_overlay() -> bool:
+    """Debian's Swift 6.2 has the module _Testing_Foundation without its library, so no test that imports it links."""
+    try:
+        info = subprocess.run(["swiftc", "-print-target-info"], capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        # scripts/setup reports a missing or broken toolchain.
+        return False
+    return any(
+        Path(folder, "_Testing_Foundation.swiftmodule").exists()
+        and not any(Path(folder).glob("lib_Testing_Foundation.*"))
+        for folder in json.loads(info)["paths"]["runtimeLibraryPaths"]
+    )
 
 
 @dataclass
