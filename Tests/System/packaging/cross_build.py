@@ -34,7 +34,7 @@ sudo ln -sfn /usr/libexec/swift/lib/clang /sysroot/usr/libexec/swift/lib/clang
 export PKG_CONFIG_LIBDIR=/sysroot/usr/lib/aarch64-linux-gnu/pkgconfig
 export PKG_CONFIG_PATH=$PKG_CONFIG_LIBDIR RAFTD_TARGETS="raftd raftctl"
 scripts/lib/swift-build --destination /sources/arm64.json -debug-info-format none --disable-index-store \
-    -Xswiftc -wmo -Xswiftc -disable-batch-mode -Xswiftc -no-emit-module-separately-wmo
+    -Xswiftc -wmo -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo
 """
 
 

@@ -31,11 +31,16 @@ def emulated(tmp_path_factory) -> Programs:
 
 def contents(node, heaps):
     """From the node's own state."""
-    paths = ["/v1/kv?limit=1000", "/v1/sessions?detail=true&limit=1000", "/v1/heaps?limit=1000"]
-    responses = [api(node).ask("GET", f"{path}&consistency=stale") for path in paths]
-    responses += [api(node).ask("GET", f"/v1/heaps/{name}?consistency=stale") for name in heaps]
-    assert {response.status for response in responses} == {200}
-    return [response.body for response in responses]
+
+    def read(target):
+        response = api(node).ask("GET", f"/v1/{target}consistency=stale")
+        assert response.status == 200
+        return response
+
+    lists = {"kv?": "entries", "sessions?detail=true&": "sessions", "heaps?": "results"}
+    items = [read(f"{target}limit=1000&").json()[member] for target, member in lists.items()]
+    assert all(items)
+    return items + [read(f"heaps/{name}?").body for name in heaps]
 
 
 def test_an_arm64_node_joins_leads_and_swaps_its_directory(emulated, programs, new_cluster, random, tmp_path):
