@@ -9,8 +9,8 @@ from .steps import Step
 
 RESERVE = 0.05
 """The share of the capacity that a sustained rate leaves free, so that the cluster recovers from a stall."""
-RESOLUTION = 0.1
-"""A bisection ends when its bounds differ by this share of the upper one."""
+RESOLUTION = 0.09
+"""A bisection ends when its bounds differ by this share of the upper one. With the reserve, that stays under 15 %."""
 
 
 @dataclass(frozen=True)
