@@ -33,9 +33,12 @@ public struct SessionCheck {
 
     /// Takes a page of the run's heaps.
     public mutating func add(heaps: [JSONValue]) {
-        for sequence in heaps.compactMap({ $0.object.flatMap(workload.run.sequence(ofTagged:)) })
-        where isTagged.indices.contains(sequence) {
-            isTagged[sequence] = true
+        for heap in heaps.compactMap(\.object) {
+            guard let sequence = workload.run.sequence(ofTagged: heap), isTagged.indices.contains(sequence) else {
+                continue
+            }
+            let log = workload.run.log(sequence % workload.ledger.logCount)
+            isTagged[sequence] = heap["tags"]?.object?["session"]?.string == log
         }
     }
 

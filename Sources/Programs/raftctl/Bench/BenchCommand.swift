@@ -42,9 +42,9 @@ struct BenchCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The percentage of requests that are linearizable reads; by default 0, or 80 with --workload mixed. The first request is always a put.",
+            "The percentage of requests that are linearizable reads; --workload mixed makes the default 80. The first request is always a put.",
             valueName: "percent"))
-    var reads: Int?
+    var reads = DefaultedNumber(default: 0)
 
     @Option(help: ArgumentHelp("The total number of requests. Without it, --duration applies.", valueName: "n"))
     var count: Int?
@@ -52,11 +52,11 @@ struct BenchCommand: ClusterCommand {
     @Option(help: ArgumentHelp("How long to run, in seconds or with a unit, such as 2m.", valueName: "time"))
     var duration: TimeSpan = TimeSpan(seconds: 10)
 
-    @Option(help: ArgumentHelp("The number of distinct keys; 10000 by default.", valueName: "n"))
-    var keys: Int?
+    @Option(help: ArgumentHelp("The number of distinct keys.", valueName: "n"))
+    var keys = DefaultedNumber(default: 10_000)
 
-    @Option(help: ArgumentHelp("The number of session logs for --workload sessions; 1000 by default.", valueName: "n"))
-    var sessions: Int?
+    @Option(help: ArgumentHelp("The number of session logs for --workload sessions.", valueName: "n"))
+    var sessions = DefaultedNumber(default: 1_000)
 
     @Option(help: ArgumentHelp("The size of each value, or each step's code, in bytes, at least 24.", valueName: "n"))
     var valueSize = 256
@@ -85,22 +85,22 @@ struct BenchCommand: ClusterCommand {
             throw ValidationError("--connections must be 1 to 10000")
         }
         guard (0...10_000_000).contains(rate) else { throw ValidationError("--rate must be 0 to 10000000") }
-        guard (0...100).contains(reads ?? 0) else { throw ValidationError("--reads must be 0 to 100") }
+        guard (0...100).contains(reads.value) else { throw ValidationError("--reads must be 0 to 100") }
         guard (1...86_400).contains(duration.seconds) else {
             throw ValidationError("--duration must be 1 to 86400 seconds")
         }
         guard count.map({ (1...1_000_000_000).contains($0) || $0 == 0 && cleanup }) ?? true else {
             throw ValidationError("--count must be 1 to 1000000000, or 0 with --cleanup")
         }
-        guard (1...10_000_000).contains(keys ?? 1) else { throw ValidationError("--keys must be 1 to 10000000") }
-        guard (1...1_000_000).contains(sessions ?? 1) else { throw ValidationError("--sessions must be 1 to 1000000") }
-        guard kind == .mixed || reads ?? 0 == 0 else {
+        guard (1...10_000_000).contains(keys.value) else { throw ValidationError("--keys must be 1 to 10000000") }
+        guard (1...1_000_000).contains(sessions.value) else { throw ValidationError("--sessions must be 1 to 1000000") }
+        guard kind == .mixed || reads.value == 0 else {
             throw ValidationError("--workload \(kind) has no --reads: omit it, or give --workload mixed")
         }
-        guard kind != .sessions || keys == nil else {
+        guard kind != .sessions || keys.given == nil else {
             throw ValidationError("--workload sessions has no --keys: give --sessions")
         }
-        guard kind == .sessions || sessions == nil else {
+        guard kind == .sessions || sessions.given == nil else {
             throw ValidationError("--sessions needs --workload sessions")
         }
         guard (24...1 << 20).contains(valueSize) else {
@@ -154,13 +154,13 @@ struct BenchCommand: ClusterCommand {
         if !problems.isEmpty || check?.isClean == false { throw ExitCode.failure }
     }
 
-    private var kind: WorkloadKind { workload ?? (reads ?? 0 > 0 ? .mixed : .puts) }
+    private var kind: WorkloadKind { workload ?? (reads.value > 0 ? .mixed : .puts) }
 
     private var plan: LoadPlan {
         LoadPlan(
-            connections: connections, rate: rate, readPercent: reads ?? (kind == .mixed ? 80 : 0),
+            connections: connections, rate: rate, readPercent: reads.given ?? (kind == .mixed ? 80 : 0),
             count: count ?? Int.max, durationSeconds: count == nil ? Int(duration.seconds) : 86_400,
-            items: kind == .sessions ? sessions ?? 1_000 : keys ?? 10_000, valueSize: valueSize)
+            items: kind == .sessions ? sessions.value : keys.value, valueSize: valueSize)
     }
 
     /// The addresses that receive the load. Warns of each member that is unreachable.
@@ -191,7 +191,7 @@ struct BenchCommand: ClusterCommand {
                 "\(ShownText.count(stale, "read")) lacked an acknowledged append: check that nothing else deletes or caches the logs under \(SessionRun.commonPrefix)"
             ]
         }
-        let (noun, latency) = reads == 100 ? ("read", result.reads) : (kind.writeNoun, result.writes)
+        let (noun, latency) = reads.value == 100 ? ("read", result.reads) : (kind.writeNoun, result.writes)
         guard !result.errors.isEmpty else { return [] }
         if latency.count == 0 { return ["no \(noun) succeeded: see the errors"] }
         return result.operations.count == 0 ? ["no \(kind.operationNoun) succeeded: see the errors"] : []
