@@ -88,7 +88,8 @@ def test_one_stall_in_every_step_changes_nothing(random):
 
 def test_recurring_stalls_lower_the_rate():
     server = Server(20_000, lambda _: [(second + 0.3, second + 0.6) for second in range(5)])
-    assert 0.8 * 14_000 <= server.search().json["sustained_per_second"] <= 14_000
+    # Above 8,000, a stall and the recovery from it take more than half of each second.
+    assert 0.8 * 8_000 <= server.search().json["sustained_per_second"] <= 14_000
 
 
 def test_a_recovery_from_a_stall_does_not_hide_later_growth():
@@ -101,6 +102,7 @@ def test_a_recovery_from_a_stall_does_not_hide_later_growth():
 def test_a_queue_that_builds_up_early_and_stays_is_growth():
     step = Server(20_000).step(10_000).result
     assert Step(step | {"backlog": list(range(150, 1650, 150)) + [1500] * 40}).backlog.grows
+    assert Step(step | {"backlog": list(range(150, 1650, 150)) + [1500] * 30 + [1000, 500] + [10] * 8}).backlog.grows
 
 
 def test_the_default_number_of_steps_suffices_and_fewer_are_reported(random):
@@ -111,7 +113,7 @@ def test_the_default_number_of_steps_suffices_and_fewer_are_reported(random):
         assert "untested" not in " ".join(results.findings)
     rates = [step.offered for step in Server(15_500).search().steps]
     assert rates[:7] == [500 << number for number in range(7)] and all(a < b for a, b in pairwise(rates[7:]))
-    assert "between 8,000 and 14,7" in Server(15_500).search(steps=7).findings[2]
+    assert "between 8,000 and 15," in Server(15_500).search(steps=7).findings[2]
 
 
 def test_the_rate_of_an_objective_is_found_to_a_tenth(random):

@@ -4,6 +4,7 @@ import math
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, pairwise
+from statistics import median
 
 INTERVALS_PER_SECOND = 10
 """Of `raftctl bench --timeline`."""
@@ -39,11 +40,12 @@ class Backlog:
         return self.rate - sum(changes) / len(changes) * INTERVALS_PER_SECOND
 
     def _rises(self, levels: list[int]) -> bool:
-        """Compares the lowest levels of the second and the last fifth. In the first, the connections fill; a queue
-        that builds up behind them is growth too."""
+        """Compares the lowest levels of the second and the last fifth; in the first, the connections fill. A queue
+        for the connections that lasts to the end, or for most of the step, is growth too."""
         fifth = max(1, len(levels) // 5)
         growth = min(levels[-fifth:]) - min(self.connections, *levels[fifth : 2 * fifth])
-        return growth > self.rate * TOLERANCE_SECONDS + TOLERANCE_OPERATIONS
+        queue = median(levels) - self.connections
+        return max(growth, queue) > self.rate * TOLERANCE_SECONDS + TOLERANCE_OPERATIONS
 
     @cached_property
     def _changes(self) -> list[int]:

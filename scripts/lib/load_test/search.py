@@ -1,16 +1,16 @@
 """Chooses the rate of each step, and finds the limits in the steps so far (docs/decisions/0060-load-test.md)."""
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from statistics import median
 
 from .steps import Step
 
-RESERVE = 0.05
-"""The share of the capacity that a sustained rate leaves free, so that the cluster recovers from a stall."""
-RESOLUTION = 0.09
-"""A bisection ends when its bounds differ by this share of the upper one. With the reserve, that stays under 15 %."""
+RESERVE = 0.1
+"""The share of the capacity that a sustained rate leaves free, so that the cluster recovers from stalls."""
+RESOLUTION = 0.1
+"""A bisection ends when its bounds differ by this share of the upper one."""
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ class Search:
         if is_doubling and len(self.overloaded) < 2 and 2 * last.offered <= highest:
             return 2 * last.offered
         bounds = self.open_bounds
-        return _midpoint(*bounds) if bounds else None
+        return min(_rounded(sum(bounds) / 2), self._ceiling or highest) if bounds else None
 
     def is_inconclusive(self, step: Step) -> bool:
         """True if one stall took most of the first step at its rate. Such a step is repeated."""
@@ -39,7 +39,7 @@ class Search:
         return step is first and step.backlog.grows and step.backlog.is_mostly_stalled
 
     def is_sustained(self, step: Step) -> bool:
-        return not step.backlog.grows and step.offered <= self._ceiling
+        return not step.backlog.grows and (self._ceiling is None or step.offered <= self._ceiling)
 
     def meets_objective(self, step: Step) -> bool:
         """A failed operation has no latency, so the step must have none."""
@@ -65,26 +65,30 @@ class Search:
     def open_bounds(self) -> tuple[int, int] | None:
         """The rates around a limit that is not yet known to `RESOLUTION`: the sustained rate, then the objective's."""
         candidates = []
-        if self.overloaded:
-            low = self.sustained.offered if self.sustained else 0
-            candidates.append((low, int(min(self._ceiling, *map(_rate, self.overloaded)))))
+        low = self.sustained.offered if self.sustained else 0
+        if self._ceiling is not None and low < self._ceiling:
+            candidates.append((low, int(self._capacity)))
         if (met := self.within_objective) and met is not self.sustained:
             higher = [step.offered for step in self.steps if step.offered > met.offered]
             candidates.append((met.offered, min(higher, default=met.offered)))
         return next(((low, high) for low, high in candidates if high - low > max(1, RESOLUTION * high)), None)
 
+    @property
+    def _capacity(self) -> float:
+        """The lowest throughput of an overloaded step, since a long run meets the machine's slow phases too."""
+        return min(min(step.backlog.throughput, step.offered) for step in self.overloaded)
+
     @cached_property
-    def _ceiling(self) -> float:
-        """The highest rate that leaves the reserve. An overloaded step shows the capacity."""
-        if not self.overloaded:
-            return float("inf")
-        return (1 - RESERVE) * median(step.backlog.throughput for step in self.overloaded)
+    def _ceiling(self) -> int | None:
+        """The highest rate that leaves the reserve; None until a step has overloaded the cluster."""
+        return _rounded((1 - RESERVE) * self._capacity) if self.overloaded else None
 
 
 def _rate(step: Step) -> int:
     return step.offered
 
 
-def _midpoint(low: int, high: int) -> int:
-    """With three significant digits."""
-    return int(float(f"{(low + high) // 2:.3g}"))
+def _rounded(rate: float) -> int:
+    """Down to three significant digits."""
+    unit = 10 ** max(0, len(str(math.floor(rate))) - 3)
+    return math.floor(rate / unit) * unit
