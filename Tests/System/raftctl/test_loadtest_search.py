@@ -92,6 +92,11 @@ def test_recurring_stalls_lower_the_rate():
     assert 0.8 * 8_000 <= server.search().json["sustained_per_second"] <= 14_000
 
 
+def test_a_slow_phase_under_overload_lowers_the_rate():
+    server = Server(20_000, lambda _: [(1, 1.5), *((3 + tenth / 10, 3.03 + tenth / 10) for tenth in range(12))])
+    assert 0.85 * 14_000 <= server.search().json["sustained_per_second"] <= 14_000
+
+
 def test_a_recovery_from_a_stall_does_not_hide_later_growth():
     recovered = [10] * 10 + [1000, 2000, 3000, 1500] + [10] * 16
     step = Server(20_000).step(10_000).result

@@ -34,10 +34,16 @@ class Backlog:
         return len(self._stall) > len(self.samples) / 2
 
     @cached_property
-    def throughput(self) -> float:
-        """The successful operations per second, outside the worst stall unless that is most of the step."""
+    def lowest_throughput(self) -> float:
+        """The successful operations per second in the slowest fifth of the step, outside the worst stall.
+
+        It is at least half of the mean, since a second stall could make it zero."""
         changes = self._changes if self.is_mostly_stalled else self._changes_outside_stall
-        return self.rate - sum(changes) / len(changes) * INTERVALS_PER_SECOND
+        fifth = max(1, len(changes) // 5)
+        levels = [0, *accumulate(changes)]
+        fastest_growth = max(after - before for before, after in zip(levels, levels[fifth:], strict=False)) / fifth
+        mean = self.rate - levels[-1] / len(changes) * INTERVALS_PER_SECOND
+        return max(self.rate - fastest_growth * INTERVALS_PER_SECOND, mean / 2)
 
     def _rises(self, levels: list[int]) -> bool:
         """Compares the lowest levels of the second and the last fifth; in the first, the connections fill. A queue

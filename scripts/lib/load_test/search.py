@@ -11,6 +11,8 @@ RESERVE = 0.1
 """The share of the capacity that a sustained rate leaves free, so that the cluster recovers from stalls."""
 RESOLUTION = 0.1
 """A bisection ends when its bounds differ by this share of the upper one."""
+CLOSE_TO_CEILING = 0.97
+"""It also ends at this share of the highest rate that leaves the reserve."""
 
 
 @dataclass(frozen=True)
@@ -66,7 +68,7 @@ class Search:
         """The rates around a limit that is not yet known to `RESOLUTION`: the sustained rate, then the objective's."""
         candidates = []
         low = self.sustained.offered if self.sustained else 0
-        if self._ceiling is not None and low < self._ceiling:
+        if self._ceiling is not None and low < CLOSE_TO_CEILING * self._ceiling:
             candidates.append((low, int(self._capacity)))
         if (met := self.within_objective) and met is not self.sustained:
             higher = [step.offered for step in self.steps if step.offered > met.offered]
@@ -76,7 +78,7 @@ class Search:
     @property
     def _capacity(self) -> float:
         """The lowest throughput of an overloaded step, since a long run meets the machine's slow phases too."""
-        return min(min(step.backlog.throughput, step.offered) for step in self.overloaded)
+        return min(min(step.backlog.lowest_throughput, step.offered) for step in self.overloaded)
 
     @cached_property
     def _ceiling(self) -> int | None:
