@@ -78,18 +78,16 @@ def _load_charts(search: Search, unit: str) -> list[str]:
     ]
     if search.max_p99:
         latency.append(Line("objective", "guide", [(rate, search.max_p99) for rate in (load.ticks[0], load.ticks[-1])]))
+    sustained = _limit("sustained", search.sustained, load)
+    objective = _limit("objective", search.within_objective, load)
     return [
-        chart(title, load, Axis.logarithmic(name, [y for line in lines for _, y in line.points]), lines, marks)
-        for title, name, lines, marks in [
-            ("Throughput", unit, throughput, _limit("sustained", search.sustained, load)),
-            (
-                "Latency",
-                "ms",
-                latency,
-                _limit("objective", search.within_objective, load) or _limit("sustained", search.sustained, load),
-            ),
-        ]
+        chart("Throughput", load, _axis(unit, throughput), throughput, sustained),
+        chart("Latency", load, _axis("ms", latency), latency, objective or sustained),
     ]
+
+
+def _axis(unit: str, lines: list[Line]) -> Axis:
+    return Axis.logarithmic(unit, [y for line in lines for _, y in line.points])
 
 
 def _limit(name: str, step: Step | None, load: Axis) -> list[Mark]:
