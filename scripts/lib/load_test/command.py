@@ -127,6 +127,8 @@ def parse() -> argparse.Namespace:
         help=f"also find the highest rate with this p99 latency; --steps is then {STEPS_WITH_OBJECTIVE} by default",
     )
     add_options(parser, steps=STEPS)
+    # Released programs may abbreviate --steps so, which --sessions would make ambiguous.
+    parser.add_argument("--s", type=int, dest="steps", help=argparse.SUPPRESS)
     parser.add_argument("--value-size", type=int, default=256, metavar="N", help="bytes per value (default: 256)")
     parser.add_argument("--output-dir", type=Path, default=Path(), metavar="DIR", help="for the results (default: .)")
     options = parser.parse_args(namespace=argparse.Namespace(steps=None))

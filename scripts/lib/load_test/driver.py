@@ -11,6 +11,7 @@ from pathlib import Path
 from testbed import children
 from testbed.cluster import Cluster
 
+from .backlog import samples_from_timeline
 from .failover import Kill
 from .results import Results
 from .steps import HEAD, Step, bench_command
@@ -125,7 +126,9 @@ class Driver:
             output.seek(0)
             step = _parse(output.read())
         if step and "backlog" not in step.result:
-            raise Stopped(1, f"{self._raftctl} is older than this script. Run scripts/build, or change RAFTD_BIN_DIR.")
+            if self._workload.reads:
+                raise Stopped(1, f"{self._raftctl} is too old for reads. Run scripts/build, or change RAFTD_BIN_DIR.")
+            step.result["backlog"] = samples_from_timeline(rate, self._options.duration, step.result["timeline"])
         if step and status == 0 and not self._signal and not step.leaves_data:
             return step
 
