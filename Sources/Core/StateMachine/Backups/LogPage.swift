@@ -17,15 +17,6 @@ public struct LogHead: Sendable {
     public let shipping: Shipping?
 }
 
-extension LogHead {
-    public init(_ state: StateMachine, firstIndex: LogIndex) {
-        self.init(
-            cluster: state.configuration.clusterID, firstIndex: firstIndex, lastApplied: state.lastApplied,
-            stateBytes: UInt64(state.approximateBytes), hash: state.hash, hashVersion: StateHash.version,
-            format: UInt8(state.logContents.rawValue), release: Version.current, shipping: state.backups.shipping)
-    }
-}
-
 /// Consecutive applied entries, as `GET /v1/log` returns them and a repository stores them.
 public struct LogPage: Sendable {
     /// A page ends with the entry that reaches one of these sizes.
