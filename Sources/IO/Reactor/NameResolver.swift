@@ -1,8 +1,6 @@
-import CLibUV
-
-/// Resolves host names, on libuv's thread pool, which nothing else uses.
+/// Resolves host names.
 ///
-/// At most two look-ups run at once, half of the pool. Requests for the same host share a
+/// At most two look-ups run at once. Requests for the same host share a
 /// look-up, and results are cached. A host that was found once is found for good: when a later
 /// look-up fails or takes long, its last addresses are given.
 public final class NameResolver {
@@ -42,7 +40,8 @@ public final class NameResolver {
     /// The last addresses of each host, with port 0.
     private var lastKnown: [String: [SocketAddress]] = [:]
     private var waiting: [String] = []
-    private var running = 0
+    private var running: [NameLookup] = []
+    private var isClosed = false
     /// The requests of each host whose look-up waits or runs; none once they got the last known addresses.
     private var requests: [String: [Request]] = [:]
     /// Ends the wait for look-ups of hosts with known addresses.
@@ -95,23 +94,25 @@ public final class NameResolver {
     }
 
     private func startLookups() {
-        while running < Self.maximumLookups, !waiting.isEmpty {
+        while !isClosed, running.count < Self.maximumLookups, !waiting.isEmpty {
             let host = waiting.removeFirst()
-            running += 1
             lookupCount += 1
-            start(Lookup(of: host, for: self))
+            running.append(NameLookup(of: host, on: loop) { self.ended(host, $0) })
         }
     }
 
-    private func start(_ lookup: Lookup) {
-        if let error = lookup.start(on: loop) {
-            loop.defer { self.ended(lookup.host, .failure(error)) }
-        }
+    /// Abandons all look-ups, so that the loop can end. Their requests, and later ones that need one, never complete.
+    public func close() {
+        isClosed = true
+        for lookup in running { lookup.abandon(on: loop) }
+        for timer in patience.values { timer.close() }
+        patience = [:]
+        requests = [:]
     }
 
     /// Caches the result and passes it to all requests of the host.
-    fileprivate func ended(_ host: String, _ result: Result<[SocketAddress], ReactorError>) {
-        running -= 1
+    private func ended(_ host: String, _ result: Result<[SocketAddress], ReactorError>) {
+        running.removeAll { $0.host == host }
         patience.removeValue(forKey: host)?.close()
         let known = remember(host, result)
         let asked = requests.removeValue(forKey: host) ?? []
@@ -133,62 +134,5 @@ public final class NameResolver {
         }
         cache[host] = Answer(result: found, expiryNanoseconds: loop.nowNanoseconds + milliseconds * 1_000_000)
         return found
-    }
-}
-
-/// One call of `getaddrinfo`.
-private final class Lookup {
-    let host: String
-    private let resolver: NameResolver
-
-    init(of host: String, for resolver: NameResolver) {
-        self.host = host
-        self.resolver = resolver
-    }
-
-    /// Starts the look-up; the resolver is told the result.
-    /// - Returns: an error if it did not start.
-    func start(on loop: EventLoop) -> ReactorError? {
-        // `getaddrinfo` would ignore everything after a zero byte.
-        guard !host.isEmpty, !host.utf8.contains(0) else { return error(UV_EAI_NONAME.rawValue) }
-        let request = UnsafeMutablePointer<uv_getaddrinfo_t>.allocate(capacity: 1)
-        request.pointee.data = Unmanaged.passRetained(self).toOpaque()
-        var hints = addrinfo()
-        hints.ai_family = AF_UNSPEC
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        let status = uv_getaddrinfo(
-            loop.pointer,
-            request,
-            { request, status, found in
-                guard let request else { preconditionFailure("libuv ended a look-up of nobody") }
-                let lookup = Lookup.taken(from: request)
-                lookup.ended(status, found)
-                uv_freeaddrinfo(found)
-            },
-            host,
-            nil,
-            &hints
-        )
-        guard status != 0 else { return nil }
-        return Lookup.taken(from: request).error(status)
-    }
-
-    /// Frees the request and returns its look-up, which it kept alive.
-    private static func taken(from request: UnsafeMutablePointer<uv_getaddrinfo_t>) -> Lookup {
-        guard let data = request.pointee.data else { preconditionFailure("a libuv request without its look-up") }
-        request.deallocate()
-        return Unmanaged<Lookup>.fromOpaque(data).takeRetainedValue()
-    }
-
-    private func ended(_ status: Int32, _ found: UnsafeMutablePointer<addrinfo>?) {
-        guard status == 0 else { return resolver.ended(host, .failure(error(status))) }
-        let addresses = sequence(first: found, next: { $0?.pointee.ai_next })
-            .prefix { $0 != nil }
-            .compactMap { $0?.pointee.ai_addr.flatMap { SocketAddress($0) } }
-        resolver.ended(host, addresses.isEmpty ? .failure(error(UV_EAI_NONAME.rawValue)) : .success(addresses))
-    }
-
-    private func error(_ status: Int32) -> ReactorError {
-        ReactorError(status: status, operation: "resolve \(host)")
     }
 }

@@ -31,14 +31,16 @@ struct JoinCall {
         case .failure(let error): return .unreachable(reason: error.description)
         case .success(let response):
             if response.status == .ok { return .accepted }
-            if response.status == .notFound, code(of: response) == "not_found" {
-                return .refused(
-                    message: "this is a client port: give the member's --cluster-port", isFinal: true
-                )
-            }
+            if let advice = portAdvice(for: response) { return .refused(message: advice, isFinal: true) }
             let isFinal = response.status == .badRequest || response.status == .conflict
             return .refused(message: message(of: response), isFinal: isFinal)
         }
+    }
+
+    /// The remedy if a request for the cluster port has reached a client port.
+    static func portAdvice(for response: HTTPClientResponse) -> String? {
+        guard response.status == .notFound, code(of: response) == "not_found" else { return nil }
+        return "this is a client port: give the member's --cluster-port"
     }
 
     private static func message(of response: HTTPClientResponse) -> String {

@@ -33,6 +33,7 @@ final class PeerLinks {
     private let replica: Replica
     private var random: SeededRandom
     private var clients: [Key: HTTPClient] = [:]
+    private var joinAddresses = JoinAddresses()
     /// Nil for connections without TLS.
     private var tls: ClientTLS?
 
@@ -57,6 +58,10 @@ final class PeerLinks {
             .post, PeerPath(request.body).rawValue, headers: PeerLinks.headers,
             body: PeerCodec.encode(request))
         let recipient = request.header.recipient
+        if case .query = context, channel == .administration { followHello(to: address, with: client) }
+        if case .discovery = context, address == settings.join?.target {
+            return greetJoinTarget(message, with: client, context)
+        }
         client.send(message, timeoutMilliseconds: timeout(of: .channel(channel))) { [weak self] result in
             let input = PeerLinks.input(from: result, of: client.serverNames, context)
             // Somebody else has the IP address that the name had, and would keep this connection alive for ever.
@@ -66,15 +71,40 @@ final class PeerLinks {
         }
     }
 
+    /// - Parameter skipped: the addresses that have led to this node itself.
+    private func greetJoinTarget(
+        _ hello: HTTPClientRequest, with client: HTTPClient, _ context: SendContext, skipped: Int = 0
+    ) {
+        client.send(hello, timeoutMilliseconds: timeout(of: .channel(.control))) { [weak self] result in
+            guard let self else { return }
+            let input = PeerLinks.input(from: result, of: client.serverNames, context)
+            if case .success = result, !input.isAnswer(of: .none) { client.followName() }
+            if case .peerResponse(let response, _) = input,
+                joinAddresses.skips(response.header, own: replica.identity.instance, of: client),
+                skipped < client.otherAddresses.count
+            {
+                return greetJoinTarget(hello, with: client, context, skipped: skipped + 1)
+            }
+            onInput?(input)
+        }
+    }
+
+    private func followHello(to address: String, with client: HTTPClient) {
+        if address == settings.join?.target, let chosen = joinAddresses.chosen { client.prefer(chosen) }
+    }
+
     /// Asks another node to add this one to its cluster.
     func requestJoin(at address: String, _ call: JoinCall, completion: @escaping (JoinAnswer) -> Void) {
         let key = Key(address: address, lane: .join)
         guard let client = client(for: key) else {
             return completion(.unreachable(reason: "\(address) is not a valid address"))
         }
+        followHello(to: address, with: client)
         client.send(call.request, timeoutMilliseconds: timeout(of: .join)) { [weak self] result in
             self?.clients.removeValue(forKey: key)?.close()
-            completion(JoinCall.answer(from: result))
+            let answer = JoinCall.answer(from: result)
+            self?.joinAddresses.note(answer)
+            completion(answer)
         }
     }
 
@@ -156,6 +186,7 @@ final class PeerLinks {
     func close() {
         for client in clients.values { client.close() }
         clients = [:]
+        resolver.close()
     }
 
     /// - Parameter names: the names in the certificate of the node that has answered; empty without TLS.
@@ -168,6 +199,9 @@ final class PeerLinks {
             return .sendFailed(context, error.mayHaveBeenReceived ? .lost(reason: reason) : .notSent(reason: reason))
         case .success(let response):
             guard response.status == .ok else {
+                if let advice = JoinCall.portAdvice(for: response) {
+                    return .sendFailed(context, .lost(reason: advice))
+                }
                 let line = response.body.prefix(200).prefix { $0 != UInt8(ascii: "\n") }
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
                 let reason = "responded with status \(response.status.code): \(text)"

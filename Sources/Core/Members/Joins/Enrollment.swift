@@ -31,8 +31,8 @@ public struct Enrollment: Sendable {
     private let leader: PeerSpecification
     private var inFlight = Request.hello
     private var isInvited = false
-    /// The reason why the last callback failed.
-    private var callbackFailure: String?
+    /// The reason why the last request is being retried.
+    private var obstacle: String?
     /// - Invariant: below ``maximumFailures`` while a request is in flight.
     private var failures = 0
 
@@ -45,7 +45,7 @@ public struct Enrollment: Sendable {
 
     /// The message for a join whose time is up; `nil` if the node is not the cause.
     public var delay: String? {
-        isInvited ? "the node was invited, but has not restarted in time: check its log, and retry" : callbackFailure
+        isInvited ? "the node was invited, but has not restarted in time: check its log, and retry" : obstacle
     }
 
     /// - Parameter members: the leader's configuration.
@@ -70,6 +70,7 @@ public struct Enrollment: Sendable {
             if let member = members.member(named: nodeID), member.address == address, let instance = member.instance {
                 return .add(Identity(nodeID: nodeID, instance: instance))
             }
+            if awaitsDNS(at: leaderName, reason) { return .pause }
             return .reject(
                 .unavailable,
                 """
@@ -128,14 +129,24 @@ public struct Enrollment: Sendable {
         return step
     }
 
+    private var leaderName: String { leader.nodeID ?? "the leader" }
+
+    /// True if the reason is a slow name server of that node. The join then waits for it, until its own time is up.
+    private mutating func awaitsDNS(at node: String, _ reason: String) -> Bool {
+        guard reason.contains("the DNS look-up") else { return false }
+        obstacle = "\(node) is waiting for its name server (\(reason)). Fix its DNS or use IP addresses, and retry"
+        return true
+    }
+
     /// It is retried, since a first connection may be slow.
     private mutating func callbackFailed(_ reason: String) -> Step {
-        let name = leader.nodeID ?? "the leader"
+        if awaitsDNS(at: nodeID, reason) { return .pause }
+        let name = leaderName
         let message = """
             \(nodeID) cannot reach the leader \(name) at \(leader.address): \(reason). Open the firewall between \
             them, or restart \(name) with an --advertise-addr that \(nodeID) can reach, and retry
             """
-        callbackFailure = message
+        obstacle = message
         failures += 1
         return failures < Self.maximumFailures ? .pause : .reject(.unavailable, message)
     }

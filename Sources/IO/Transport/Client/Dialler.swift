@@ -15,10 +15,12 @@ final class Dialler {
     private let port: UInt16
     private let timeoutMilliseconds: UInt64
     private var state = State.idle
-    /// The index of the address to try first.
-    private var preferredAddress = 0
+    /// The address to try first.
+    var preferredAddress: SocketAddress?
     /// The address of the last connection.
-    private var reached: SocketAddress?
+    private(set) var reached: SocketAddress?
+    /// The result of the last look-up.
+    private(set) var addresses: [SocketAddress] = []
 
     /// - Parameters:
     ///   - host: a name or an IP address, without brackets.
@@ -31,6 +33,11 @@ final class Dialler {
         self.timeoutMilliseconds = timeoutMilliseconds
     }
 
+    /// The reason why there is no connection yet, if that is the name server. `Enrollment` recognizes the wording.
+    var pendingLookup: HTTPClientError? {
+        if case .resolving = state { .notSent("the DNS look-up of \(host) has not finished") } else { nil }
+    }
+
     /// Connects to the host. The completion is called once, from the loop, unless `cancel()` was called.
     func dial(completion: @escaping Completion) {
         state = .resolving
@@ -38,7 +45,10 @@ final class Dialler {
             guard let self, case .resolving = state else { return }
             switch result {
             case .failure(let error): finish(.failure(.notSent("\(error)")), completion)
-            case .success(let addresses): connect(to: addresses, completion: completion)
+            case .success(let found):
+                addresses = found
+                let first = preferredAddress.flatMap(found.firstIndex) ?? 0
+                connect(to: Array(found[first...] + found[..<first]), completion: completion)
             }
         }
     }
@@ -64,13 +74,13 @@ final class Dialler {
     private func connect(
         to addresses: [SocketAddress], tried: Int = 0, isRefused: Bool = true, completion: @escaping Completion
     ) {
-        let place = (preferredAddress + tried) % addresses.count
-        let pending = TCPConnection.connect(on: loop, to: addresses[place], timeoutMilliseconds: timeoutMilliseconds) {
+        let pending = TCPConnection.connect(on: loop, to: addresses[tried], timeoutMilliseconds: timeoutMilliseconds) {
             [weak self] result in
             guard let self else { return discard(result) }
             switch result {
             case .success(let tcp):
-                (preferredAddress, reached) = (place, addresses[place])
+                preferredAddress = addresses[tried]
+                reached = preferredAddress
                 finish(.success(tcp), completion)
             case .failure(let error):
                 let isRefused = isRefused && error.isConnectionRefused

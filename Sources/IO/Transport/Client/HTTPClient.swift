@@ -29,7 +29,7 @@ public final class HTTPClient {
     public var progress: ProgressTimeouts?
 
     let loop: EventLoop
-    private let dialler: Dialler
+    let dialler: Dialler
     private let options: HTTPClientOptions
     private let authority: String
     private(set) var state = State.idle
@@ -117,9 +117,6 @@ public final class HTTPClient {
         arm(for: exchange.deadline)
         advance()
     }
-
-    /// Connects anew if the host's name leads elsewhere by now. Requests that were sent are answered first.
-    public func followName() { dialler.ifNameHasMoved { [weak self] in self?.reconnect() } }
 
     /// Uses a new connection for the next request. Requests that were sent are answered first.
     public func reconnect() {
@@ -387,7 +384,8 @@ extension HTTPClient {
         if !expired.isEmpty { waiting.removeAll { $0.deadline <= now } }
         for exchange in expired { queuedBytes -= exchange.bytes }
         // While it pauses after a failure, that tells more than the time.
-        for exchange in expired { exchange.fail(failure.map { .notSent($0.reason) } ?? .timedOut(wasSent: false)) }
+        let cause = failure.map { .notSent($0.reason) } ?? dialler.pendingLookup ?? .timedOut(wasSent: false)
+        for exchange in expired { exchange.fail(cause) }
         if case .connected(let tcp) = state, inFlight.contains(where: { $0.deadline <= now }) {
             disconnect(tcp, .lost("another request on the same connection timed out"), now: now)
         }
