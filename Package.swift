@@ -19,7 +19,7 @@ let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
 /// `Replica` re-exports these, and SwiftPM rebuilds a target only when a direct dependency changes.
-let replicaParts: [Target.Dependency] = ["Chunks", "Links", "Members", "ReplicaTypes", "Diagnostics"]
+let replicaParts: [Target.Dependency] = ["Chunks", "Compaction", "Links", "Members", "ReplicaTypes", "Diagnostics"]
 
 /// A function, because Swift 6.2 cannot type-check a list of targets that contains many `+` operators.
 func replica(and others: [Target.Dependency]) -> [Target.Dependency] { ["Replica"] + replicaParts + others }
@@ -37,6 +37,7 @@ package.addLayer(
     .module("ReplicaTypes", ["Bytes", "Raft", "Etcd", "StateMachine"]),
     .module("Diagnostics", ["Bytes", "Raft", "StateMachine"]),
     .module("Chunks", ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"]),
+    .module("Compaction", ["Raft", "StateMachine"]),
     .module("Links", ["Bytes", "Raft", "StateMachine"]),
     .module("Members", ["Bytes", "Raft", "Diagnostics"]),
     .module("Replica", replicaParts + ["Bytes", "Raft", "Etcd", "StateMachine"])

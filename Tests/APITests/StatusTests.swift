@@ -40,6 +40,7 @@ import Testing
             "peers": ["h2:2", "h3:3", "h4:4"],
             "peer_addrs": ["n1": "h1:1", "n2": "h2:2", "n4": "h4:4"],
             "learners": ["n4"],
+            "promoting": [],
             "is_learner": false,
             "cluster_id": "000000000000000100000000000000ab",
             "first_log_index": 8, "snapshot_index": 9, "fault_tolerance": 1,

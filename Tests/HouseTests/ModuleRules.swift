@@ -15,6 +15,7 @@ import Testing
         "Members": ["Bytes", "Raft", "Diagnostics"],
         "Replica": [
             "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Links", "Members",
+            "Compaction",
         ],
         "HTTP": ["Bytes"],
         "API": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],

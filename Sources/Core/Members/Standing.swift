@@ -10,6 +10,10 @@ public enum Standing: Sendable {
     case provisional
     /// It has no data, and runs at the address that it had as a member under another ID. See ``Predecessor``.
     case renamed
+    /// It is a cluster of one, and is asking its listed peers whether it may serve. Requests wait for the result.
+    case checking
+    /// It is a cluster of one, and its listed peers have the cluster that its clients expect. See ``PeerSurvey``.
+    case apart
     case member
     case removed
     /// It has accepted an invitation. Its directory is about to be discarded, so nothing may rewrite `FORMAT`.
@@ -24,7 +28,9 @@ public enum Standing: Sendable {
         case lostDiskReplaced
         case startedToJoin
         case foundPredecessor
-        /// The reason for one of the last two events does not hold.
+        case startedAlone
+        case foundConflict
+        /// The reason for one of the last four events does not hold.
         case released
         /// Its cluster has another member.
         case joined
@@ -47,13 +53,15 @@ public enum Standing: Sendable {
         case (.forming, .applied), (.joining, .applied), (.replacing, .applied), (.removed, .applied): .member
         case (.forming, .startedToJoin): .provisional
         case (.forming, .foundPredecessor): .renamed
-        case (.provisional, .released), (.renamed, .released): .forming
-        case (.provisional, .joined), (.renamed, .joined): .member
+        case (.forming, .startedAlone), (.joining, .startedAlone), (.member, .startedAlone): .checking
+        case (.forming, .foundConflict), (.checking, .foundConflict), (.member, .foundConflict): .apart
+        case (.provisional, .released), (.renamed, .released), (.checking, .released), (.apart, .released): .forming
+        case (.provisional, .joined), (.renamed, .joined), (.apart, .joined): .member
         default: self
         }
     }
 
-    /// False if a client's request is rejected at once. An accepted one may still have to wait for a leader.
+    /// False if a client's request cannot start now. An accepted one may still have to wait for a leader.
     @inline(__always)
     public func acceptsRequest(isStaleRead: @autoclosure () -> Bool) -> Bool {
         switch self {
@@ -61,15 +69,15 @@ public enum Standing: Sendable {
         // It would report every key as missing.
         case .joining: !isStaleRead()
         // Also stale reads at a removed node, since no purge reaches it.
-        case .replacing, .provisional, .renamed, .removed, .restarting, .suspended: false
+        case .replacing, .provisional, .renamed, .checking, .apart, .removed, .restarting, .suspended: false
         }
     }
 
     /// True if the node stays out of service even with a leader. It then ends its clients' streams.
     public var isWithdrawn: Bool {
         switch self {
-        case .forming, .joining, .replacing, .member: false
-        case .provisional, .renamed, .removed, .restarting, .suspended: true
+        case .forming, .joining, .replacing, .checking, .member: false
+        case .provisional, .renamed, .apart, .removed, .restarting, .suspended: true
         }
     }
 

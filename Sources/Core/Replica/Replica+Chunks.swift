@@ -113,12 +113,6 @@ extension Replica {
 
     // MARK: Status
 
-    /// The disk's free bytes beyond the log's reserve, as the owner last measured them.
-    public var freeDiskBytes: UInt64 {
-        get { chunks.freeDiskBytes }
-        set { chunks.freeDiskBytes = newValue }
-    }
-
     /// The bytes of the state that archiving will free when they are needed.
     public var reclaimableBytes: Int { archiver.reclaimableBytes(of: stateMachine) }
 

@@ -10,7 +10,7 @@ extension Replica {
         default: break
         }
         guard discovery.admit(request, to: raft.clusterID) else {
-            discover(now: now) { discovery.noteRejected(request.header, $0, now: now) }
+            discover(now: now) { discovery.noteRejected(request, $0, now: now) }
             return refuse(.otherCluster, request, token: token)
         }
         guard request.isFromAnother(than: identity.instance) else {
@@ -142,7 +142,8 @@ extension Replica {
         case .invite(let number):
             if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
             return dialAnswered(number, response, now: now)
-        case .query(let query): return discover(now: now) { discovery.ended(query, .response(response), $0) }
+        case .query(let query):
+            return discover(now: now) { discovery.ended(query, .response(response), $0, now: now) }
         case .reminder: return
         case .linkCheck(let instance): return links.checkEnded(of: instance, failure: nil, now: now)
         case .ping(let instance, let number, let time):
@@ -217,7 +218,7 @@ extension Replica {
             discover(now: now) { discovery.failed(purpose, reason: failure.reason, $0, now: now) }
         case .query(let query):
             let result = Discovery.QueryResult.failure(failure.reason, isUnreadable: failure.isUnreadable)
-            discover(now: now) { discovery.ended(query, result, $0) }
+            discover(now: now) { discovery.ended(query, result, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)

@@ -92,9 +92,6 @@ extension Replica {
         if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
         if let obstruction = confirmation.obstruction(leader: raft.leader, now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
-        if discovery.isAlone(discoveryView), let others = discovery.otherClusters(discoveryView) {
-            return others.message
-        }
         return isUnknownToOthers ? "it has not reported its release to the other members yet" : nil
     }
 
@@ -147,6 +144,7 @@ extension Replica {
         (standing.clusterID, standing.term, standing.hasLeader) = (raft.clusterID, raft.currentTerm, raft.leader != nil)
         standing.member = raft.configuration.member(of: identity.instance)?.number ?? 0
         standing.mayRecover = !isStopping && !isCorrupt && !discovery.standing.isWithdrawn
+        if discovery.standing.isWithdrawn { standing.withdrawal = discovery.advice(discoveryView) }
         standing.revision = stateMachine.etcdRevision
         return standing
     }

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 public import StateMachine
 
@@ -30,6 +31,8 @@ public final class Replica {
     let discovery: Discovery
     public internal(set) var statistics = ReplicaStatistics()
 
+    /// The requests of clients and operators that wait for the end of ``Members/Standing/checking``.
+    var heldRequests = FIFO<Input>()
     var writes = PendingWrites()
     var forwards: Forwards
     var proposals = Proposals()
@@ -54,8 +57,6 @@ public final class Replica {
 
     var effects: [Effect] = []
     var nextJob: DiskJob.ID = 1
-    /// The job that makes the next log segment, while it runs.
-    var preparationJob: DiskJob.ID?
     /// The time at which the last batch is sealed.
     var sealDeadline = Instant.never
     var wantsSeal = false
@@ -145,6 +146,10 @@ public final class Replica {
             noteSlowTransfer(with: instance, on: channel, isCongested: isCongested, now: now)
         case .entryApplied(let result): entryApplied(result)
         case .diskCompleted(let id): diskCompleted(id, now: now)
+        case .segmentWithheld(let id):
+            storage.preparationWithheld(id, now: now)
+            // discarded: there is no file to remove
+            _ = log.preparationFailed()
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
         case .chunkJobDone(let id, let result): stepChunks(.jobDone(result, id: id), now: now)

@@ -9,6 +9,8 @@ public struct ReplicaStanding: Sendable {
     public var hasLeader = true
     /// False if to wait at this node is of no use: it stops, was taken out, or has a wrong state.
     public var mayRecover = true
+    /// The reason why the node's standing keeps it out of service, with the remedy.
+    public var withdrawal: String?
     /// The revision of etcd's API.
     public var revision: Int64 = 1
 

@@ -72,9 +72,24 @@ final class DiskRunner {
                 measureSpace()
                 completion(outcome)
             }
-        case .preparation: submit(job.operations, .preparation, completion)
+        case .preparation:
+            submit(job.operations, .preparation) { [self] outcome in
+                measureSpace(isUrgent: true)
+                completion(outcome)
+            }
         case .side: performSideJob(job.operations, completion: completion)
         }
+    }
+
+    /// Reports whether a new segment would leave the reserve free.
+    func check(_ reserve: SnapshotReserve, completion: @escaping (Bool) -> Void) {
+        let isAdmitted = { @Sendable [image] () -> Bool in
+            // discarded: without that size, the segment is only withheld sooner
+            let written = (try? image.size(of: SnapshotFile.writingPath)) ?? 0
+            guard let space = FreeSpace(of: image.directory), space.capacity > 0 else { return true }
+            return reserve.admitsSegment(freeBytes: space.bytes + written)
+        }
+        worker.submit(.preparation, isAdmitted, completion: completion)
     }
 
     /// Reads part of a file, concurrently with writes.

@@ -11,7 +11,11 @@ import Storage
 extension ReplicaDriver {
     func perform(_ effect: Effect) {
         switch effect {
-        case .disk(let job): perform(job)
+        case .disk(let job):
+            guard let reserve = job.snapshotReserve else { return perform(job) }
+            disk.check(reserve) { [weak self] isAdmitted in
+                if isAdmitted { self?.perform(job) } else { self?.receive(.segmentWithheld(job.id)) }
+            }
         case .readLog(let read, let member): self.read(read, for: member)
         case .writeSnapshot(let writer): write(writer)
         case .loadSnapshot(let load): perform(load)

@@ -95,7 +95,7 @@ final class ReplicaDriver: ReplicaAccess {
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in
             let free: UInt64 = self.disk.space.usableBytes
-            replica.freeDiskBytes = free - min(free, self.disk.logReserve().bytes)
+            replica.chunks.freeDiskBytes = free - min(free, self.disk.logReserve().bytes)
             reportFillingDisk()
         }
         disk.logReserve = {
@@ -244,6 +244,7 @@ final class ReplicaDriver: ReplicaAccess {
         let hasMoved = replica.needsFlush
         guard replica.hasWork else { return }
         let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
+        assert(!hasMoved || replica.brokenInvariant() == nil, "broken invariant: \(replica.brokenInvariant() ?? "")")
         recorder?.update(from: replica, log: log)
         if hasMoved { loop.begin("sending responses and messages") }
         for effect in effects { perform(effect) }

@@ -139,7 +139,7 @@ final class EventStreams {
     private func end(_ stream: Stream, because reason: OpenCalls.EndReason) {
         switch reason {
         case .tokenRevoked: end(stream, .isForbidden)
-        case .stateCorrupt, .nodeRemoved: end(stream, .unavailable(reason: reason.message))
+        case .stateCorrupt, .nodeWithdrawn: end(stream, .unavailable(reason: reason.message))
         case .nodeStopping: if stream.source.nodeStops() { end(stream, .nodeStops) }
         }
     }

@@ -155,7 +155,7 @@ extension OpenCalls.EndReason {
     fileprivate var answer: Answer? {
         switch self {
         case .tokenRevoked: .failed(.forbidden(reason: message))
-        case .stateCorrupt, .nodeRemoved: .failed(.unavailable(reason: message))
+        case .stateCorrupt, .nodeWithdrawn: .failed(.unavailable(reason: message))
         case .nodeStopping: nil
         }
     }

@@ -23,6 +23,7 @@ enum Status {
                 for member in members { if let nodeID = member.nodeID { json.pair(nodeID, member.address) } }
             }
             json.list("learners", members.filter(\.isLearner).map(\.name))
+            json.list("promoting", members.filter(\.isToBePromoted).map(\.name))
             json.pair("is_learner", status.isLearner)
             json.pair("cluster_id", optional: status.clusterID == .none ? nil : status.clusterID.description)
             json.pair("first_log_index", status.firstLogIndex)

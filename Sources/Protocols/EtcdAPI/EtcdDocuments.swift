@@ -94,7 +94,7 @@ extension EtcdError {
             switch reason {
             case .tokenRevoked: .invalidToken
             case .stateCorrupt(let reason): EtcdError(.unavailable, reason)
-            case .nodeRemoved, .nodeStopping: .stopped
+            case .nodeWithdrawn, .nodeStopping: .stopped
             }
     }
 

@@ -31,6 +31,21 @@ extension PeerCodec {
         return .claim(members: try readPeers(from: &reader), isCertain: isCertain)
     }
 
+    static func append(_ affiliation: Affiliation, to writer: inout ByteWriter) {
+        writer.append(affiliation.kind.rawValue)
+        writer.append(text: affiliation.address, maximum: maximumAddressSize)
+        writer.append(affiliation.isAddressExplicit)
+        append(affiliation.peers, to: &writer)
+    }
+
+    static func readAffiliation(from reader: inout FieldReader) throws(Failure) -> Affiliation {
+        let code = try reader.byte("affiliation")
+        guard let kind = Affiliation.Kind(rawValue: code) else { throw .malformed("affiliation: \(code) is unknown") }
+        let address = try reader.text("address", maximum: maximumAddressSize)
+        let isExplicit = try reader.boolean("explicit")
+        return Affiliation(kind, address: address, isAddressExplicit: isExplicit, peers: try readPeers(from: &reader))
+    }
+
     static func append(_ response: InvitationResponse, to writer: inout ByteWriter) {
         writer.append(response == .accepted)
         if case .rejected(let reason) = response { writer.append(text: reason, maximum: maximumReasonSize) }

@@ -21,6 +21,7 @@ import Bytes
 ///    16 Ping, see `PeerCodec+Pings.swift`
 ///    17 Suspend, see `PeerCodec+Invitations.swift`
 ///    18 JoinCheck      is a callback (1), then its address (text)
+///    19 Affiliation    nothing
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -44,6 +45,7 @@ extension PeerCodec {
         case ping = 16
         case suspend = 17
         case joinCheck = 18
+        case affiliation = 19
     }
 
     private enum VoteFlags {
@@ -80,7 +82,7 @@ extension PeerCodec {
         case .invite: .invite
         case .ping: .ping
         case .suspend: .suspend
-        case .joinCheck: .joinCheck
+        case .joinCheck(let check): check == .affiliation ? .affiliation : .joinCheck
         }
     }
 
@@ -120,6 +122,7 @@ extension PeerCodec {
         case .invite(let invitation): append(invitation, to: &writer)
         case .ping(let ping): append(ping, to: &writer)
         case .suspend(let request): append(request, to: &writer)
+        case .joinCheck(.affiliation): break
         case .joinCheck(let check):
             writer.append(check != .target)
             if case .callback(let address) = check { writer.append(text: address, maximum: maximumAddressSize) }
@@ -159,6 +162,7 @@ extension PeerCodec {
         case .invite: return .invite(try readInvitation(from: &reader))
         case .ping: return .ping(try readPing(from: &reader))
         case .suspend: return .suspend(try readSuspensionRequest(from: &reader))
+        case .affiliation: return .joinCheck(.affiliation)
         case .joinCheck:
             guard try reader.boolean("callback") else { return .joinCheck(.target) }
             return .joinCheck(.callback(address: try reader.text("address", maximum: maximumAddressSize)))

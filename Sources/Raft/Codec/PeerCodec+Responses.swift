@@ -20,6 +20,7 @@ import Bytes
 ///     0x8F Invite, see `PeerCodec+Invitations.swift`
 ///     0x90 Ping, see `PeerCodec+Pings.swift`
 ///     0x92 JoinCheck      has a text (1), then the text
+///     0x93 Affiliation    kind (1), address (text), explicit (1), peers
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -38,6 +39,7 @@ extension PeerCodec {
         case invite = 0x8F
         case ping = 0x90
         case joinCheck = 0x92
+        case affiliation = 0x93
         case refused = 0xFF
     }
 
@@ -87,6 +89,7 @@ extension PeerCodec {
         case .invite: .invite
         case .ping: .ping
         case .joinCheck: .joinCheck
+        case .affiliation: .affiliation
         case .refused: .refused
         }
     }
@@ -124,6 +127,7 @@ extension PeerCodec {
         case .joinCheck(let text):
             writer.append(text != nil)
             if let text { writer.append(reason: text) }
+        case .affiliation(let affiliation): append(affiliation, to: &writer)
         case .ping(let condition): append(condition, to: &writer)
         case .leaseTime(let milliseconds): writer.append(milliseconds)
         case .chunks(let response): append(response, to: &writer)
@@ -157,6 +161,7 @@ extension PeerCodec {
         case .invite: return .invite(try readInvitationResponse(from: &reader))
         case .joinCheck:
             return .joinCheck(try reader.boolean("has text") ? reader.text("text", maximum: maximumReasonSize) : nil)
+        case .affiliation: return .affiliation(try readAffiliation(from: &reader))
         case .ping: return .ping(try readCondition(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("milliseconds"))
         case .chunks: return .chunks(try readChunkResponse(from: &reader))

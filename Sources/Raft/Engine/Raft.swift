@@ -256,7 +256,7 @@ public struct Raft: Sendable {
         case .heartbeat(let heartbeat): handleHeartbeatResponse(heartbeat, header: response.header, now: now)
         case .refused, .timeoutNow: break
         case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .joinCheck:
+            .ping, .joinCheck, .affiliation:
             preconditionFailure("not a message of the engine: \(response.body)")
         }
     }

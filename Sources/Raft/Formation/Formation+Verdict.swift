@@ -14,7 +14,7 @@ extension Formation {
     }
 
     /// Everybody but this node, with ids where given or learned.
-    var otherMembers: [PeerSpecification] {
+    public var otherMembers: [PeerSpecification] {
         zip(peers.indices, knownPeers).compactMap { $0 == ownEntry ? nil : $1 }
     }
 

@@ -64,6 +64,8 @@ public struct Formation: Sendable {
         var standing = Standing.unheard
         /// True once the address has answered or failed to.
         var wasTried = false
+        /// True once it has responded for a cluster that has further members, or a place for this node.
+        var hasSharedCluster = false
     }
 
     enum Standing: Sendable, Equatable {
@@ -108,7 +110,7 @@ public struct Formation: Sendable {
     }
 
     /// Takes the answer of the peer `index` to its hello. What it says now replaces what it said before, except that a
-    /// peer once seen formed is never taken for empty again: a cluster that lost that disk may still have the others.
+    /// peer once seen in a cluster of several is never taken for empty again: that may still have its other disks.
     public mutating func received(
         _ response: HelloResponse, from sender: Identity, clusterID: ClusterID, index: Int
     ) {
@@ -127,8 +129,9 @@ public struct Formation: Sendable {
         case .formed(let membership):
             contacts[index].identity = sender
             contacts[index].standing = .formed(membership, in: clusterID)
+            if membership != .stranger || !response.peers.isEmpty { contacts[index].hasSharedCluster = true }
         case .empty(let isSameMembers):
-            if case .formed = contacts[index].standing { return }
+            if contacts[index].hasSharedCluster { return }
             contacts[index].identity = sender
             contacts[index].explicitAddress = response.isAddressExplicit ? response.address : nil
             contacts[index].standing = judge(response, from: sender, index: index, isSameToThem: isSameMembers)

@@ -11,13 +11,17 @@ extension FormatFile {
             self.address = address
             self.discardsLog = discardsLog
         }
+
+        /// The node discards its empty cluster without an inviter, and starts like a new directory.
+        public static let freshStart = AcceptedInvitation(address: "", discardsLog: true)
     }
 
     /// Completes an accepted invitation at startup. `FORMAT` changes last, so an interrupted attempt is repeated.
     /// - Parameter instance: the node's new instance ID. The old one has voted in terms that are now forgotten.
+    /// - Parameter initial: the format of a new directory.
     /// - Returns: the operations, and `FORMAT` after them; `nil` if there is nothing to discard.
     public func discardingLog(
-        in image: some DirectoryImage, instance: @autoclosure () -> InstanceID
+        in image: some DirectoryImage, instance: @autoclosure () -> InstanceID, initial: LogContents
     ) throws(DiskReadFailure) -> (format: FormatFile, operations: [DiskOperation])? {
         guard let invitation, invitation.discardsLog else { return nil }
         var operations: [DiskOperation] = []
@@ -28,6 +32,10 @@ extension FormatFile {
         let files = [MetaFile.path, MetaFile.sparePath, MetaFile.oldPath, PeersFile.path]
         operations += try image.names(in: "").filter(files.contains).map { .remove(path: $0) }
         operations.append(.syncDirectory(path: ""))
+        if invitation == .freshStart {
+            let fresh = FormatFile(nodeID: nodeID, instance: instance(), clusterID: .none, logContents: initial)
+            return (fresh, operations + fresh.operations())
+        }
         var next = FormatFile(nodeID: nodeID, instance: instance(), clusterID: .none, formerClusterID: formerClusterID)
         next.invitation = AcceptedInvitation(address: invitation.address, discardsLog: false)
         return (next, operations + next.operations())

@@ -108,6 +108,9 @@ public struct SegmentedLog: Sendable {
     /// The size of all segment files, zeros written ahead included.
     public var bytesOnDisk: UInt64 { older.reduce(tail?.fileSize ?? 0) { $0 + $1.size } }
 
+    /// The size of all segment files but the newest.
+    public var closedBytes: UInt64 { older.reduce(0) { $0 + $1.size } }
+
     // MARK: - Verbs
 
     /// Appends `entries`, in one batch or, if they do not fit, in several.

@@ -34,10 +34,41 @@ public enum SuspensionRequest: Sendable, Equatable {
     case companion
 }
 
-/// A query to a node that is about to join a cluster. It changes nothing there. Releases before 0.9 cannot read it.
+/// A query to a node that need not be in the sender's cluster. Releases before 0.9 cannot read it.
 public enum JoinCheck: Sendable, Equatable {
     /// The recipient is to connect to the sender at this address. The response has the reason if it cannot.
     case callback(address: String)
     /// The response has the address of the node whose cluster the recipient is waiting to join, if there is one.
     case target
+    /// From a lone node that lists the recipient. The response is an ``Affiliation``. Needs release 0.10.
+    case affiliation
+}
+
+/// The response to ``JoinCheck/affiliation``: the cluster that a node has, or is about to form.
+public struct Affiliation: Sendable, Equatable {
+    public enum Kind: UInt8, Sendable {
+        /// It waits to join a cluster, or is out of service.
+        case waiting = 0
+        /// It has no data, and would form a cluster with `peers`, if there are any.
+        case founder = 1
+        /// It has data, and its cluster has never had another member.
+        case alone = 2
+        /// `peers` are the other members of its cluster, in which it knows no leader.
+        case leaderless = 3
+        /// The same, with a leader.
+        case working = 4
+    }
+
+    public let kind: Kind
+    /// As in a ``Hello``.
+    public let address: String
+    public let isAddressExplicit: Bool
+    public let peers: [PeerSpecification]
+
+    public init(_ kind: Kind, address: String, isAddressExplicit: Bool, peers: [PeerSpecification]) {
+        self.kind = kind
+        self.address = address
+        self.isAddressExplicit = isAddressExplicit
+        self.peers = peers
+    }
 }

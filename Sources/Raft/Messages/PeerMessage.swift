@@ -59,6 +59,7 @@ public struct PeerResponse: Sendable, Equatable {
         case ping(MemberCondition)
         /// See ``JoinCheck``.
         indirect case joinCheck(String?)
+        indirect case affiliation(Affiliation)
         /// The recipient refused the message because of its header, and changed nothing.
         case refused(Refusal)
     }

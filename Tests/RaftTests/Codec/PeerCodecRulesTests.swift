@@ -99,7 +99,7 @@ import Testing
         #expect(
             Self.reason(Self.appendEntries(previous: (4, 3), entries: [(5, 3)]))
                 == .malformed("entry's kind: 3 is unknown"))
-        #expect(Self.reason(Self.frame(kind: 19) { _ in }) == .unknownKind(19))
+        #expect(Self.reason(Self.frame(kind: 20) { _ in }) == .unknownKind(20))
     }
 
     @Test func positionsCanExist() {

@@ -65,6 +65,7 @@ enum Samples {
         request(header, .ping(Ping(padding: [0, 0]))),
         request(header, .joinCheck(.callback(address: "b:2"))),
         request(header, .joinCheck(.target)),
+        request(header, .joinCheck(.affiliation)),
     ]
 
     static let responses: [PeerResponse] = [
@@ -119,6 +120,7 @@ enum Samples {
         response(header, .ping(condition { ($0.links.reachesRequester, $0.links.unreachedVoters) = (false, 1) })),
         response(header, .joinCheck("b:2")),
         response(header, .joinCheck(nil)),
+        response(header, .affiliation(Affiliation(.working, address: "b:2", isAddressExplicit: true, peers: []))),
     ]
 
     private static func condition(_ change: (inout MemberCondition) -> Void) -> MemberCondition {

@@ -86,7 +86,7 @@ enum EngineText {
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
         case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .joinCheck:
+            .ping, .joinCheck, .affiliation:
             "not of the engine"
         }
     }

@@ -90,11 +90,11 @@ struct ArchiverTests {
         let replica = try simulation.replica(leader)
         try simulation.append("a", size: 85_000, at: leader)
         try simulation.wait { simulation.packs.count == 1 }
-        replica.freeDiskBytes = 5000
+        replica.chunks.freeDiskBytes = 5000
         try simulation.append("b", size: 99_990 - replica.stateMachine.contentBytes, at: leader)
         simulation.run(forMilliseconds: 1000)
         #expect(simulation.packs.count == 1 && replica.archiveTrouble != nil && replica.archiver.obstacle != nil)
-        replica.freeDiskBytes = 1 << 20
+        replica.chunks.freeDiskBytes = 1 << 20
         try simulation.wait { simulation.packs.count == 2 && replica.troubles.isEmpty }
     }
 
@@ -105,7 +105,7 @@ struct ArchiverTests {
         _ = try simulation.ask(.write(.session(SessionCommand([0x61], .delete))), at: 0)
         simulation.run(forMilliseconds: 2000)
         #expect(simulation.packs == [pack])
-        try simulation.replica(0).freeDiskBytes = 0
+        try simulation.replica(0).chunks.freeDiskBytes = 0
         try simulation.wait { simulation.packs != [pack] }
     }
 

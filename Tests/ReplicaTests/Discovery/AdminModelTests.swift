@@ -2,6 +2,7 @@ import Bytes
 import Raft
 import Replica
 import Simulation
+import StateMachine
 import Testing
 import Tiers
 
@@ -21,6 +22,7 @@ private final class Admin {
 
     private let site: Installation
     private var random: SeededRandom
+    private var backup = StateMachine()
     private var simulation: Simulation { site.simulation }
 
     init(seed: UInt64) {
@@ -33,36 +35,52 @@ private final class Admin {
     private func pause() { simulation.run(forMilliseconds: pick([1, 100, 700, 3_000])) }
 
     func work() throws {
-        site.members = Array(0..<pick([1, 1, 2, 3]))
-        for place in site.members.shuffled(using: &random) {
+        try found()
+        backup = try simulation.replica(0).stateMachine
+        for _ in 0..<5 {
+            var steps = site.outsiders.isEmpty ? [] : [grow, grow, grow, stageCopy]
+            if site.members.count > 1 { steps.append(retire) }
+            if site.members.count > 2 { steps += [rename, loseDisk, restoreMember] }
+            try pick(steps)()
+        }
+        if site.members.count > 1, pick([false, true]) { try loseMajority() }
+    }
+
+    // MARK: Steps
+
+    private func runAlone(_ place: Int) {
+        site.hidden = [place]
+        site.start(place, .neither, address())
+        simulation.run(forMilliseconds: 1_500)
+        simulation.kill(place)
+        site.hidden = []
+    }
+
+    private func found() throws {
+        site.members = Array(0..<pick([1, 1, 2, 3, 3]))
+        let onceAlone = site.members.filter { _ in site.members.count > 1 && pick([false, true]) }
+        onceAlone.forEach(runAlone)
+        let order = site.members.shuffled(using: &random)
+        for place in order {
             let others = site.members.filter { $0 != place }
+            // Such a node serves while all its peers are unreachable, and a write would make it the cluster.
+            site.hidden = place == order[0] && onceAlone.contains(place) ? [place] : site.hidden
             site.start(
                 place, others.isEmpty ? .neither : .peers(others),
                 others.isEmpty ? address() : pick([.right, .missing]))
             pause()
         }
+        if !site.hidden.isEmpty { simulation.run(forMilliseconds: 2_000) }
+        site.hidden = []
         try site.requireService(after: "the first start")
-        for _ in 0..<5 {
-            var steps = site.outsiders.isEmpty ? [] : [grow, grow]
-            if site.members.count > 1 { steps.append(retire) }
-            if site.members.count > 2 { steps += [rename, loseDisk] }
-            try pick(steps)()
-        }
     }
-
-    // MARK: Steps
 
     private func grow() throws {
         let newcomers = Array(site.outsiders.shuffled(using: &random).prefix(pick([1, 2])))
         let directories = newcomers.map { _ in pick([Directory.kept, .wiped, .onceAlone]) }
         for (place, directory) in zip(newcomers, directories) where directory != .kept {
             site.wipe(place)
-            guard directory == .onceAlone else { continue }
-            site.hidden = [place]
-            site.start(place, .neither, address())
-            simulation.run(forMilliseconds: 1_500)
-            simulation.kill(place)
-            site.hidden = []
+            if directory == .onceAlone { runAlone(place) }
         }
         let startsLast = pick([false, false, true])
         if startsLast { site.members.forEach(simulation.kill) }
@@ -72,8 +90,12 @@ private final class Admin {
             let target = pick(site.members)
             let chained = place == newcomers[0] || !site.bound.contains(newcomers[0]) ? target : newcomers[0]
             let flags = pick([Installation.Flags.neither, .peers(site.members), .join(target), .join(chained)])
+            // A kept directory may have data, which --join leaves in service, and so does --peers with a lone node.
             if case .join = flags, directory != .kept { site.bound.insert(place) }
-            if case .peers = flags, directory == .wiped { site.bound.insert(place) }
+            // A node that has a cluster serves while its peers are unreachable.
+            let reachesPeers = !startsLast && (site.firewall?.place != place || site.firewall?.isOutbound == false)
+            let mustWait = directory == .wiped || reachesPeers && (directory == .onceAlone || site.members.count > 1)
+            if case .peers = flags, mustWait { site.bound.insert(place) }
             site.start(place, flags, address())
             pause()
         }
@@ -131,6 +153,58 @@ private final class Admin {
         simulation.run(forMilliseconds: 2_000)
         try join(place)
         try site.requireService(after: "the replacement of \(name)")
+    }
+
+    private func restoreOrRecover(_ place: Int) throws {
+        site.note("restore or recover \(site.nodes[place].nodeID)")
+        if pick([false, true]) {
+            simulation.restore(backup, at: place)
+        } else {
+            try simulation.forceRecovery(of: place)
+        }
+    }
+
+    /// The admin mistakes a restore or a recovery for the way to repair one member.
+    private func restoreMember() throws {
+        let place = pick(site.members)
+        try restoreOrRecover(place)
+        site.members.removeAll { $0 == place }
+        try site.requireService(after: "the loss of a disk")
+        site.bound.insert(place)
+        site.start(place, pick([.peers(site.members), .join(pick(site.members))]))
+        let read = try simulation.ask(.get("probe", pick([.stale, .linearizable])), at: place)
+        try site.require(read.isUnavailable, "a restored member serves old values")
+        // An election does not release it.
+        if pick([false, true]) { site.start(pick(site.members)) }
+        simulation.run(forMilliseconds: pick([2_000, 15_000]))
+        try follow(simulation.reason(place), for: place)
+        try join(place)
+        try site.requireService(after: "the replacement of a restored member")
+    }
+
+    /// A copy on another machine, with the cluster's settings.
+    private func stageCopy() throws {
+        let place = pick(site.outsiders)
+        let name = site.nodes[place].nodeID
+        site.wipe(place)
+        site.nodes[place].nodeID = pick([name, site.nodes[pick(site.members)].nodeID])
+        simulation.restore(backup, at: place)
+        site.start(place, pick([.peers(site.members), .join(pick(site.members))]), .right)
+        try site.requireServiceAlone(at: place)
+        site.wipe(place)
+        site.nodes[place].nodeID = name
+        try site.requireService(after: "a staging copy")
+    }
+
+    private func loseMajority() throws {
+        let others = site.members.dropFirst()
+        let place = site.members[0]
+        try restoreOrRecover(place)
+        site.outsiders.forEach(simulation.kill)
+        others.dropFirst(pick([0, site.members.count / 2])).forEach(simulation.kill)
+        simulation.run(forMilliseconds: 3_000)
+        site.start(place, .peers(Array(others)))
+        try site.requireServiceAlone(at: place)
     }
 
     // MARK: Requests

@@ -122,6 +122,16 @@ final class Installation {
         try require(false, "not all members serve after \(event)")
     }
 
+    /// The node serves from its start, and is ready.
+    func requireServiceAlone(at place: Int) throws {
+        for _ in 0..<2 {
+            let answer = try simulation.ask(.put("own", "v"), at: place)
+            guard case .outcome = answer else { return try require(false, "a separate cluster rejects: \(answer)") }
+            simulation.run(forMilliseconds: 2_000)
+        }
+        try require(simulation.isReady(place), "a node serves, but is not ready")
+    }
+
     func requireWrites(after event: String) throws {
         let acknowledged = writes.indices.filter {
             if case .outcome? = simulation.answers[writes[$0].id] { true } else { false }

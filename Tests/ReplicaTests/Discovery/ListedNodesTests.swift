@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Nodes that `--peers` names, and that belong to another cluster.
 @Suite struct ListedNodesTests {
@@ -40,20 +41,94 @@ import Testing
         replica.receive(.peerResponse(answer, .discovery(.greeting(address: address))), now: simulation.now)
     }
 
-    /// As after a backup was restored on each machine: clients behind one balancer would write into several stores.
-    @Test func aNodeAloneAmongStrangersIsUnready() throws {
-        let simulation = try Self.meeting(1)
-        let replica = try simulation.replica(0)
-        #expect(!replica.status(now: simulation.now).isReady)
-        let trouble = try #require(replica.troubles.first { $0.message.contains("other clusters") })
-        #expect(
-            trouble.severity == .critical && trouble.message.contains("na at a:1") && trouble.cure.contains("--join"))
-        // Once they have made room, it is well.
-        for address in Self.strangers {
-            replica.receive(
-                .sendFailed(.discovery(.greeting(address: address)), .notSent(reason: "refused")), now: simulation.now)
+    /// Clients behind one balancer would write into several stores.
+    @Test(.slow) func nodesThatWereEachRestoredServeNothingUntilOneIsLeft() throws {
+        let simulation = try Simulation.loneNodes(3)
+        for node in simulation.nodes { node.peers = nil }
+        try simulation.put("key", "value", at: 0)
+        let backup = try simulation.replica(0).stateMachine
+        for place in 0..<3 { simulation.restore(backup, at: place) }
+        simulation.startAll()
+        for place in 0..<3 {
+            #expect(try simulation.ask(.put("key", "lost"), at: place).isUnavailable && !simulation.isReady(place))
+            let trouble = try #require(
+                simulation.replica(place).troubles.first { $0.message.contains("another cluster") })
+            #expect(trouble.severity == .critical && trouble.cure.contains("raftctl join"))
         }
-        #expect(replica.status(now: simulation.now).isReady)
+        for place in 1...2 { simulation.kill(place) }
+        try simulation.wait { simulation.isReady(0) }
+        #expect(try simulation.get("key", at: 0) == "value")
+    }
+
+    enum Obstacle: CaseIterable { case none, olderRelease, alias, inboundFirewall, replacement }
+
+    @Test(.slow, arguments: Obstacle.allCases) func aRestoredMemberWaitsWhileItsClusterWorks(_ obstacle: Obstacle)
+        throws
+    {
+        var settings = SimulationSettings()
+        settings.hasSeveralClusters = true
+        settings.publishesAttributes = true
+        let simulation = try Simulation.formed(settings)
+        try simulation.put("key", "old", at: 0)
+        simulation.restore(try simulation.replica(0).stateMachine, at: 0)
+        simulation.run(forMilliseconds: 3_000)
+        switch obstacle {
+        case .none: break
+        case .olderRelease: for node in simulation.nodes.dropFirst() { node.version = "0.9.0" }
+        case .alias: simulation.nodes[0].advertisedAddress = "alias:7000"
+        case .inboundFirewall: simulation.network.losesRequest = { _, _, recipient in recipient == 0 }
+        case .replacement: try simulation.change(.replace(nodeID: "n1", instance: .none), at: 1)
+        }
+        simulation.start(0)
+        for _ in 0..<30 {
+            try #require(try simulation.ask(.get("key"), at: 0).isUnavailable)
+            simulation.run(forMilliseconds: 700)
+        }
+        #expect(
+            simulation.reason(0).contains("raftctl replace n1") && simulation.reason(0).contains("stop the members"))
+        #expect(try simulation.refusal(of: .join(simulation.nodes[1]), at: 0).message == simulation.reason(0))
+        try simulation.put("key", "new", at: 1)
+        simulation.kill(2)
+        try simulation.wait { simulation.isReady(0) }
+        #expect(try simulation.get("key", at: 0) == "old")
+    }
+
+    @Test(.slow, arguments: [false, true]) func aLoneNodeWithUnreachablePeersServesAndKeepsItsData(isCutOff: Bool)
+        throws
+    {
+        let simulation = try Simulation.loneNodes(3)
+        for node in simulation.nodes {
+            simulation.kill(node.place)
+            node.peers = nil
+        }
+        simulation.network.losesRequest = { _, _, _ in isCutOff }
+        simulation.start(0)
+        try simulation.put("key", "value", at: 0)
+        simulation.network.losesRequest = nil
+        simulation.start(1)
+        #expect(try simulation.ask(.put("key", "lost"), at: 1).isUnavailable)
+        simulation.start(2)
+        simulation.run(forMilliseconds: 5_000)
+        #expect(try simulation.get("key", at: 0) == "value")
+        for place in 1...2 { try simulation.change(.join(simulation.nodes[place]), at: 0) }
+        try simulation.awaitMembers(["n1", "n2", "n3"], at: 2)
+    }
+
+    @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>) func emptyNodesUniteDespiteCrashes(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let simulation = try Simulation.loneNodes(seed.isMultiple(of: 4) ? 5 : 3, seed: seed)
+        for node in simulation.nodes {
+            // One nameless list for all, or the others by name.
+            let shared = simulation.nodes.map { PeerSpecification(nodeID: nil, address: $0.address) }
+            node.advertisedAddress = seed.isMultiple(of: 3) ? "own-\(node.address)" : nil
+            node.peers = seed.isMultiple(of: 3) ? shared : nil
+            simulation.restart(node.place)
+        }
+        for _ in 0..<4 {
+            simulation.run(forMicroseconds: UInt64.random(in: 0...1_500, using: &random))
+            simulation.restart(Int.random(in: simulation.nodes.indices, using: &random))
+        }
+        for node in simulation.nodes { try simulation.awaitMembers(simulation.nodes.map(\.nodeID), at: node.place) }
     }
 
     /// A mistake to mend, and no reason to stop.

@@ -79,7 +79,7 @@ struct ShippingTests {
 
     @Test(.slow) func aShipperThatAdvancesTooSlowlyIsLimitedInBytes() throws {
         let through = try ship()
-        for replica in replicas { replica.freeDiskBytes = 50_000 }
+        for replica in replicas { replica.chunks.freeDiskBytes = 50_000 }
         try fillLog()
         try ship(through: through + 1)
         #expect(replicas.allSatisfy { $0.log.firstIndex > through + 2 })

@@ -178,10 +178,13 @@ def test_a_standby_region_is_recovered_and_the_old_region_cannot_take_it_back(pr
     eventually("the old region to have tried node4 for 5 s", has_tried)
     cluster.wait_ready([standby])
 
-    # With its former flags, it reports the other cluster, and stays in its own.
+    # With its former flags, it serves nothing beside the old cluster, and stays in its own.
     standby.kill()
     standby.start("--join", old_region[0].cluster_address, "--join-as-learner")
     wait_unready(standby, "belongs to another cluster")
+    assert new_admin.get("key").status == 503
+    standby.kill()
+    cluster.start([standby], timeout=60)
     assert until_served(new_admin.get, "key").text == "after"
     assert until_served(admin.get, "key").text == "before"
     wait_status(standby, "to be alone", lambda status: list(status["peer_addrs"]) == ["node4"])

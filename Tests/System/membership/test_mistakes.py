@@ -6,6 +6,7 @@ from random import Random
 import pytest
 from testbed.ports import free_ports
 from testbed.support.callers import api, peer
+from testbed.support.commands import run
 from testbed.support.nodes import start
 from testbed.support.waiting import eventually, wait_voters
 
@@ -87,6 +88,39 @@ def test_an_admin_who_follows_the_advice_gets_one_cluster(new_cluster, seed, run
     restart(others[0])
     eventually("the warning", lambda: "belongs to another cluster" in others[0].logged)
     assert_serve(*others)
+
+
+def test_nodes_that_have_run_alone_unite_when_they_get_peers(new_cluster):
+    cluster = new_cluster(founders=1)
+    cluster.start()
+    for node in cluster.nodes:
+        node.stop()
+        node.arguments.append("--peers=" + ",".join(each.cluster_address for each in cluster.nodes))
+    start(*cluster.nodes)
+    wait_voters(cluster, 3)
+    eventually("a write", lambda: api(cluster.nodes[0]).put("key", "value").status in (200, 201))
+    eventually("a read", lambda: all(api(node).get("key").text == "value" for node in cluster.nodes))
+
+
+def test_a_join_to_a_client_port_names_the_mistake_also_to_a_watch(new_cluster):
+    cluster = new_cluster(founders=1)
+    first, second, _ = cluster.nodes
+    cluster.start([first, second])
+    restart(second, join=first.url.removeprefix("http://"))
+    eventually("the advice", lambda: "this is a client port" in second.logged)
+    watch = second.get("/v1/watch?prefix=a")
+    assert watch.status == 503 and "this is a client port" in watch.text and "removed" not in watch.text
+
+
+def test_a_voter_is_told_how_to_become_a_learner(cluster, programs):
+    first, _, last = cluster.nodes
+    endpoints = f"--endpoints={first.cluster_address}"
+    join = [programs.raftctl, "join", last.node_id, last.cluster_address, "--as-learner", endpoints]
+    assert run(*join).status == 0 and "node3 stays a voter" in run(*join).output
+    change(first, "leave", last.node_id)
+    status, output = run(*join)
+    assert status == 0 and "voter" not in output
+    eventually("a learner", lambda: first.status()["learners"] == ["node3"])
 
 
 def test_a_cluster_that_was_stopped_as_a_whole_leaves_its_ports_free(cluster):

@@ -2,11 +2,14 @@
 
 import time
 from collections import Counter
+from functools import partial
 
 import pytest
 from testbed.linearizability.load import Load
 from testbed.small_disk import on_small_disks
+from testbed.support.callers import api
 from testbed.support.nodes import roles
+from testbed.support.waiting import eventually
 from testbed.terms import doubled_terms
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
@@ -74,3 +77,15 @@ def test_full_disks_lose_nothing_and_writes_resume(tmp_path, cleanup, seconds, i
     survive(cluster.nodes, {"reads", "no_space"})
     assert cluster.running == cluster.nodes
     assert doubled_terms([node.log for node in cluster.nodes]) == []
+
+
+@pytest.mark.root
+@pytest.mark.extended
+def test_the_log_leaves_space_for_the_snapshot_that_shortens_it(tmp_path, cleanup):
+    """The disks hold fewer segments than would make a snapshot due. ReplicaTests.DiskSizeTests draws the sizes."""
+    cluster, _ = cleanup.enter_context(on_small_disks(tmp_path, 4, list(PATIENT_FLAGS)))
+    for number in range(600):
+        write = {"truncate": 0, "append": [{"data": f"{number:20000}"}]}
+        send = partial(api(cluster.nodes[number % 3]).ask, "POST", f"/v1/sessions/chat{number % 15}", json=write)
+        eventually("a write", lambda send=send: send().status == 200)
+    assert not any("cannot write a snapshot" in node.logged for node in cluster.nodes)

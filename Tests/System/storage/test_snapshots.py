@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from testbed.support.callers import api
 from testbed.support.commands import output_of, run
+from testbed.support.healing import wait_unready
 from testbed.support.nodes import start
 from testbed.support.waiting import wait_status, wait_voters
 
@@ -87,7 +88,11 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     assert new["peers"] == []
     assert api(survivor).put("key0", "new").json()["revision"] > old["log_length"] + 1_000_000
 
-    # The others still list it, but it belongs to another cluster now.
+    # The others still count it as a member, so it serves only while they have no majority.
     cluster.start(others)
     assert api(others[0]).get("key0").text.startswith("0 ")
+    wait_unready(survivor, "counts node3 as a member")
+    assert api(survivor).get("key0").status == 503
+    others[0].kill()
+    cluster.wait_ready([survivor], timeout=60)
     assert api(survivor).get("key0").text == "new"

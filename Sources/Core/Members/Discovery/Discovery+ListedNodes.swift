@@ -14,10 +14,13 @@ extension Discovery {
         let answer = header.map { ListedNodes.Found(name: $0.sender.nodeID, cluster: $0.clusterID) }
         listedNodes.take(answer, from: address, isForeign: answer.map { $0.cluster != view.clusterID } ?? false)
         if let answer { requestInvitation(to: answer.cluster, at: address, view, now: now) }
+        checkOlderRelease(at: address, view, now: now)
         let trouble = otherClusters(view)
         guard trouble != reported.otherClusters else { return }
         reported.otherClusters = trouble
-        if let trouble, takeover.request?.isAsking != true { report(isAlone(view) ? .error : .warning, "\(trouble)") }
+        if let trouble, takeover.request?.isAsking != true {
+            report(view.hasNeverGrown ? .error : .warning, "\(trouble)")
+        }
     }
 
     /// The trouble that listed nodes belong to other clusters; `nil` if none does. That of a member's address shows elsewhere.
@@ -26,20 +29,15 @@ extension Discovery {
             listedNodes.found[address].map { $0.cluster != view.clusterID } ?? false
                 && !otherMembers(view).contains { $0.address == address }
         }
-        guard !others.isEmpty, standing != .provisional else { return nil }
+        guard !others.isEmpty, ![.provisional, .checking, .apart, .restarting].contains(standing) else { return nil }
+        // The survey is about to decide.
+        if isSurveying, !takeover.hasData { return nil }
         return .otherClusters(
             others.map { "\(listedNodes.found[$0]?.name ?? "the node") at \($0)" }, than: view.clusterID.description,
-            isAlone: isAlone(view))
+            isAlone: view.hasNeverGrown)
     }
 
-    /// True if this node's cluster has never had another member, and the listed addresses lead to other clusters.
-    public func isAlone(_ view: View) -> Bool {
-        // Member numbers begin at 1, and are never reused.
-        view.configuration.nextNumber <= 2
-            && listedNodes.addresses.contains { listedNodes.found[$0].map { $0.cluster != view.clusterID } ?? false }
-    }
-
-    private func otherMembers(_ view: View) -> [Member] {
+    func otherMembers(_ view: View) -> [Member] {
         view.configuration.members.filter { $0.instance != identity.instance }
     }
 }

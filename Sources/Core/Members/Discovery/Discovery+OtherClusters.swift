@@ -29,7 +29,9 @@ extension Discovery {
     }
 
     /// Reports a request that was not admitted: once for each cluster, and for several in turn at intervals.
-    public func noteRejected(_ header: PeerHeader, _ view: View, now: Instant) {
+    public func noteRejected(_ request: PeerRequest, _ view: View, now: Instant) {
+        let header = request.header
+        if case .heartbeat = request.body { noteForeignHeartbeat(of: header.clusterID, view, now: now) }
         // Without an objection, an invitation follows.
         guard !standing.isFinal, view.isFormed || !isMistakenForMember(by: header),
             objection(toJoining: header.clusterID, view) != nil,

@@ -11,6 +11,7 @@ extension Discovery {
         case .invite(let invitation): body = answer(invitation, header: header, view)
         case .suspend(let order): body = answer(order, header: header, view)
         case .joinCheck(.target): body = .joinCheck(joinTarget)
+        case .joinCheck(.affiliation): body = .affiliation(answerAffiliation(to: header.sender, view))
         case .joinCheck(.callback(let address)) where header.recipient == identity.instance:
             // A member also looks for its leader at the listed addresses.
             return callBack(
@@ -21,8 +22,9 @@ extension Discovery {
     }
 
     /// Takes the result of an ``Output/query(_:to:_:)``.
-    public func ended(_ query: Query, _ result: QueryResult, _ view: View) {
+    public func ended(_ query: Query, _ result: QueryResult, _ view: View, now: Instant) {
         switch query {
+        case .affiliation(let address): affiliationEnded(result, at: address, view, now: now)
         case .callback(let leader, let token, let remaining, let firstFailure):
             let failure: String? =
                 switch result {
@@ -61,7 +63,7 @@ extension Discovery {
         switch standing {
         case .provisional: settings.join?.target
         case .joining: clusterJoin?.target ?? formation?.formation.cluster?.peer.address
-        case .forming, .replacing, .renamed, .member, .removed, .restarting, .suspended: nil
+        case .forming, .replacing, .renamed, .checking, .apart, .member, .removed, .restarting, .suspended: nil
         }
     }
 

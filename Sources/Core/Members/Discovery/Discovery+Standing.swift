@@ -7,8 +7,13 @@ extension Discovery {
     public var isDiscarding: Bool { standing == .restarting }
     /// False if the node rejects joins, leaves and transfers, instead of passing them to its leader.
     public var acceptsAdministration: Bool {
+        switch standing {
         // Nodes with `--auto-join` have no order among themselves, so the operator chooses the cluster that stays.
-        !standing.isWithdrawn || standing == .provisional && (joinChain.isFounder || settings.join == nil)
+        case .provisional: joinChain.isFounder || settings.join == nil
+        // Among empty clusters too.
+        case .apart: !takeover.hasData && survey?.conflicts.contains(where: \.hasData) == false
+        default: !standing.isWithdrawn
+        }
     }
 
     /// The only place that changes the standing.
@@ -55,8 +60,11 @@ extension Discovery {
             is left intact. To add it again as it is, run raftctl join \(identity.nodeID) \(ownAddress) against a \
             member. If its disk was replaced, stop it, move its data directory away and start it with --join
             """
+        case .restarting where isStartingAfresh:
+            "node \(identity.nodeID) is restarting to form a cluster with its --peers; retry later"
         case .restarting: "node \(identity.nodeID) is restarting to join cluster \(takeover.inviter); retry later"
-        case .provisional, .renamed, .suspended: trouble?.description
+        case .checking: "node \(identity.nodeID) is asking its listed peers for their cluster; retry later"
+        case .provisional, .renamed, .apart, .suspended: trouble?.description
         }
     }
 
@@ -69,7 +77,9 @@ extension Discovery {
             let former = predecessors.first(where: \.isConfirmed) ?? predecessors[0]
             return .renamed(identity.nodeID, from: former.nodeID, command: join)
         case .suspended: return .suspended(identity.nodeID)
-        case .forming, .joining, .replacing, .member, .removed, .restarting: return nil
+        case .apart:
+            return survey?.conflicts.first.map { .apart(identity.nodeID, $0.kind, from: $0.peer, command: join) }
+        case .forming, .joining, .replacing, .checking, .member, .removed, .restarting: return nil
         }
     }
 

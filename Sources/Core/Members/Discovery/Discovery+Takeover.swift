@@ -23,11 +23,14 @@ extension Discovery {
             return .refused(.otherInstance)
         }
         if takeover.inviter == header.clusterID { return .invite(.accepted) }
+        // The sender will find the new instance.
+        if isStartingAfresh { return .refused(.otherInstance) }
         guard let reason = objection(toJoining: header.clusterID, view) else {
             precondition(!takeover.hasData || !view.hasEntries, "a node with data accepts an invitation")
             accept(invitation, from: header)
             return .invite(.accepted)
         }
+        if invitation.isMember { survey?.claimant = header.clusterID }
         // A restored or recovered cluster, or one that has had other members, exists by an operator's decision.
         let isSelfFounded = isOnlyMember(view) && view.configurationIndex == 1 && view.clusterID != header.clusterID
         if invitation.isMember, isSelfFounded, takeover.inviter == .none, !isSuspended { suspend(claimedBy: header) }

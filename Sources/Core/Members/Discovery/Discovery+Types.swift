@@ -9,6 +9,7 @@ extension Discovery {
         public var healing = HealingSettings()
         public var helloIntervalMilliseconds: UInt64 = 100
         public var loneStartMilliseconds: UInt64 = 0
+        public var electionMilliseconds = RaftSettings().electionTimeoutMaxMilliseconds
         public var acceptsInvitations = true
         public var hasClusterTLS = false
 
@@ -36,6 +37,7 @@ extension Discovery {
         var configurationIndex: LogIndex = 0
         var hasEntries = false
         var hasApplied = false
+        var hasLeader = false
         var isCommittedMember = false
         var isRemoved = false
         var isStopping = false
@@ -43,6 +45,8 @@ extension Discovery {
         var isAdministering = false
 
         var isFormed: Bool { clusterID != .none }
+        /// True if the cluster has never had a second member. Member numbers begin at 1, and are never reused.
+        var hasNeverGrown: Bool { configuration.nextNumber <= 2 }
     }
 
     /// The reason for a hello.
@@ -65,6 +69,8 @@ extension Discovery {
         case chain
         /// To the address of a ``Predecessor``, or of one of its peers.
         case predecessor(nodeID: String, address: String)
+        /// To a listed address, for the ``PeerSurvey``.
+        case affiliation(address: String)
     }
 
     public enum QueryResult: Sendable {
@@ -79,7 +85,7 @@ extension Discovery {
         case send(Hello, Purpose)
         /// Its result goes to ``Discovery/joinAnswered(_:now:)``.
         case requestJoin(to: String, asLearner: Bool)
-        /// Its result goes to ``Discovery/ended(_:_:_:)``.
+        /// Its result goes to ``Discovery/ended(_:_:_:now:)``.
         case query(PeerRequest.Body, to: String, Query)
         case reply(PeerResponse.Body, to: PeerHeader, token: UInt64)
         case record(FormatFile)
@@ -96,7 +102,7 @@ extension Discovery.View {
         self.init(
             clusterID: raft.clusterID, term: raft.currentTerm, configuration: raft.configuration,
             configurationIndex: raft.configurationIndex, hasEntries: raft.log.lastIndex > 0,
-            hasApplied: lastApplied > 0,
+            hasApplied: lastApplied > 0, hasLeader: raft.leader != nil,
             isCommittedMember: raft.committedConfiguration.configuration.isMember(raft.identity.instance),
             isRemoved: raft.isRemoved, isStopping: isStopping, isAdministering: isAdministering)
     }

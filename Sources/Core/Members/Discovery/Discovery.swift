@@ -15,6 +15,8 @@ public final class Discovery {
     var clusterJoin: ClusterJoin?
     var takeover: Takeover
     var listedNodes: ListedNodes
+    /// - Invariant: has a conflict while the standing is ``Standing/apart``.
+    var survey: PeerSurvey?
     var joinChain = JoinChain()
     /// - Invariant: not empty while the standing is ``Standing/renamed``.
     var predecessors: [Predecessor]
@@ -26,6 +28,8 @@ public final class Discovery {
     /// The last reports, so that only news is logged.
     var reported: (hasMetMajority: Bool, otherClusters: Trouble?) = (false, nil)
     var reportedForeign: (cluster: ClusterID, next: Instant) = (.none, .zero)
+    /// True once the node neither forms, joins nor surveys, which is final. It spares each turn those checks.
+    private var isSettled = false
     var outputs: [Output] = []
 
     public init(_ start: Start, _ settings: Settings, _ view: View, seed: UInt64, now: Instant) {
@@ -55,6 +59,7 @@ public final class Discovery {
         if start.isSuspended { handle(.foundSecondCluster) }
         prepareJoinRequest(view, seed: seed)
         classify(view)
+        startSurvey(start.formation, view, now: now)
         if let trouble, standing != .renamed { report(isSuspended ? .error : .info, "\(trouble)") }
     }
 
@@ -68,7 +73,9 @@ public final class Discovery {
     public var isJoining: Bool { clusterJoin != nil }
 
     /// False if ``drive(_:now:)`` would do nothing.
-    public func isDue(now: Instant) -> Bool { isForming || isJoining || now >= listedNodes.nextRound }
+    public func isDue(now: Instant) -> Bool {
+        !isSettled && (isForming || isJoining || standing == .checking) || now >= listedNodes.nextRound
+    }
 
     /// Sends the requests that are due, and acts on the responses so far.
     public func drive(_ view: View, now: Instant) {
@@ -76,23 +83,30 @@ public final class Discovery {
         driveFormation(view, now: now)
         if standing == .renamed {
             if listedNodes.beginRound(isUrgent: true, now: now) { askAboutPredecessors() }
-        } else if view.isFormed, !view.isRemoved, listedNodes.beginRound(isUrgent: standing == .provisional, now: now) {
+        } else if view.isFormed || isSurveying, !view.isRemoved,
+            listedNodes.beginRound(isUrgent: standing == .provisional || isSurveying, now: now)
+        {
             for address in listedAddresses { send(hello(to: address), .greeting(address: address)) }
+            if isSurveying, view.hasNeverGrown { askForAffiliations() }
         }
+        settleSurvey(view, now: now)
         driveClusterJoin(view, now: now)
     }
 
     /// The time at which ``drive(_:now:)`` is due without another input.
-    public func deadline(hasEntries: Bool, now: Instant) -> Instant {
-        guard isForming || isJoining else { return .never }
-        return min(hasEntries ? .never : formationDeadline(now: now), clusterJoinDeadline)
+    public func deadline(hasEntries: @autoclosure () -> Bool, now: Instant) -> Instant {
+        guard !isSettled else { return .never }
+        guard isForming || isJoining else { return surveyDeadline }
+        return min(hasEntries() ? surveyDeadline : formationDeadline(now: now), clusterJoinDeadline)
     }
 
     /// The node belongs to a cluster now.
     public func noteFormed() {
+        guard !isSettled else { return }
         precondition(!isDiscarding, "a directory that is being discarded has formed a cluster")
         if isForming { formation = nil }
         handle(.lostDiskReplaced)
+        isSettled = !isJoining && survey == nil
     }
 
     /// Takes the response to an ``Output/send(_:_:)``.

@@ -32,6 +32,8 @@ struct ListedNodes {
         return true
     }
 
+    mutating func advanceRound() { nextRound = .zero }
+
     /// - Parameter answer: `nil` if no member of a cluster answered.
     mutating func take(_ answer: Found?, from address: String, isForeign: Bool) {
         found[address] = answer

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -36,6 +37,9 @@ extension Replica {
             case .stop(let message): stop(message)
             }
         }
+        while discovery.standing != .checking || isStopping, let request = heldRequests.popFirst() {
+            receive(request, now: now)
+        }
         return result
     }
 
@@ -72,6 +76,7 @@ extension ReplicaSettings {
         settings.healing = healing
         settings.helloIntervalMilliseconds = helloIntervalMilliseconds
         settings.loneStartMilliseconds = loneStartMilliseconds
+        settings.electionMilliseconds = raft.electionTimeoutMaxMilliseconds
         settings.acceptsInvitations = acceptsInvitations
         settings.hasClusterTLS = hasClusterTLS
         return settings

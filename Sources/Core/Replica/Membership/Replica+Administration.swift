@@ -50,6 +50,7 @@ struct Administration {
 
 extension Replica {
     func administer(_ request: AdminRequest, id: UInt64, now: Instant) {
+        if discovery.standing == .checking, !isStopping { return heldRequests.append(.administer(request, id: id)) }
         let request = request.resolved(in: raft.configuration)
         if let refusal = refusal(of: request) ?? upgradeRefusal(of: request) {
             return effects.append(.administered(.refused(refusal), to: id))

@@ -13,6 +13,9 @@ extension Replica {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
         guard discovery.standing.acceptsRequest(isStaleRead: request.isStaleRead) else {
+            if discovery.standing == .checking, !isStopping, heldRequests.count < settings.maxPendingRequests {
+                return heldRequests.append(.client(request))
+            }
             return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request.id)
         }
         switch request.body {

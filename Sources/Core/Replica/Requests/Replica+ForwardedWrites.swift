@@ -18,7 +18,7 @@ extension Replica {
                     Array(repeating: .notLeader, count: propose.commands.count), header: header, token: token)
                 continue
             }
-            let isHeld: Bool = awaitsArchiver(propose, since: time, now: now)
+            let isHeld: Bool = awaitsSpace(propose, since: time, now: now)
             guard !isHeld, let results = admit(propose.commands, since: time, now: now, wallClock: wallClock) else {
                 forwards.arrived.append(batch)
                 continue
@@ -56,10 +56,11 @@ extension Replica {
     }
 
     /// It decodes nothing, since it is asked in every turn. So deletes wait as well.
-    private func awaitsArchiver(_ propose: Propose, since start: Instant, now: Instant) -> Bool {
+    private func awaitsSpace(_ propose: Propose, since start: Instant, now: Instant) -> Bool {
+        if awaitsSnapshot { return mayAwaitSpace(since: start, now: now) }
         let growth = propose.commands.reduce(0) { max($0, $1.count) }
         return admission.contentBytes + backlog + growth > admission.stateLimit && requestSpace(for: growth)
-            && mayAwaitArchiver(since: start, now: now)
+            && mayAwaitSpace(since: start, now: now)
     }
 
     private func append(

@@ -68,7 +68,10 @@ extension Replica {
     var spaceRefusal: String? {
         guard isDiskFull || raft.progress.contains(where: { !$0.hasSpace }) else { return nil }
         let full = votersWithoutSpace
-        guard full.count > voterSurplus else { return nil }
+        guard full.count > voterSurplus else {
+            guard isDiskFull, storage.protectsSnapshot else { return nil }
+            return "\(identity.nodeID) keeps its remaining disk space for a snapshot; writes resume after that"
+        }
         return
             "no majority has disk space: the disks of \(full.map(\.name).joined(separator: ", ")) are full; writes resume when space is freed"
     }
@@ -91,8 +94,11 @@ extension Replica {
                 """)
     }
 
-    /// True while a write may wait for the archiver. Half of its time is left for its commitment.
-    func mayAwaitArchiver(since start: Instant, now: Instant) -> Bool {
+    /// True if writes should wait for a snapshot that is about to free space, instead of being rejected.
+    var awaitsSnapshot: Bool { storage.protectsSnapshot && snapshots.trouble == nil && spaceRefusal != nil }
+
+    /// True while a write may wait for the archiver or a snapshot. Half of its time is left for its commitment.
+    func mayAwaitSpace(since start: Instant, now: Instant) -> Bool {
         hold(until: start.advanced(byMilliseconds: settings.requestTimeoutMilliseconds / 2), now: now) != nil
     }
 

@@ -183,9 +183,8 @@ extension Replica {
             guard let write = writes.waiting[number] else { continue }
             if let refusal = refusal(of: write.operation, spaceRefusal) {
                 // A copy that was forwarded may be in the log: the write cannot be refused any more, so it waits for space.
-                let waits =
-                    write.mayBeLogged
-                    || quotaRefusal(of: write.operation) == .archiving && mayAwaitArchiver(since: write.begun, now: now)
+                let isTemporary = awaitsSnapshot || quotaRefusal(of: write.operation) == .archiving
+                let waits = write.mayBeLogged || isTemporary && mayAwaitSpace(since: write.begun, now: now)
                 if waits { held.append(number) } else { finishWrite(number, refusal) }
                 continue
             }

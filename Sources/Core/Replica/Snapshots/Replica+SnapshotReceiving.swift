@@ -39,6 +39,14 @@ struct SnapshotReceiver {
 
     var isInstalling: Bool { if case .installing = phase { true } else { false } }
 
+    /// True while no job uses the file.
+    var isDiscardable: Bool {
+        switch phase {
+        case .taking, .ready: true
+        case .writing, .loading, .installing, .removing: false
+        }
+    }
+
     /// The number of bytes of the snapshot `key` that are durable here.
     func offset(of key: Key) -> UInt64 { self.key == key ? offset : 0 }
 
@@ -119,6 +127,10 @@ extension Replica {
     }
 
     private func take(_ chunk: InstallSnapshot, _ key: SnapshotReceiver.Key, header: PeerHeader, token: UInt64) {
+        // The node's own snapshot and log get the space first.
+        guard !snapshots.isRetrying, storage.stalledLogJob == nil else {
+            return answer(.noSpace, to: header, token: token)
+        }
         if receiver.key != key {
             receiver.reset()
             receiver.key = key

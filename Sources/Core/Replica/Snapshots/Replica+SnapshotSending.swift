@@ -101,6 +101,7 @@ extension Replica {
 
     /// Continues transfers whose pause is over, and gives up those without progress. Before the engine's turn, which begins them anew.
     func driveSnapshotTransfers(now: Instant) {
+        guard !snapshotTransfers.all.isEmpty else { return }
         guard raft.isLeader, !isCorrupt else { return snapshotTransfers.endAll() }
         for transfer in snapshotTransfers.all {
             guard raft.configuration[transfer.member] != nil else {

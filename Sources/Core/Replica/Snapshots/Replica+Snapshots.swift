@@ -1,98 +1,6 @@
 public import Raft
 import StateMachine
 
-/// The snapshots of this node: the newest on disk, and the one that is being made.
-struct Snapshots {
-    /// A snapshot file that is whole and durable.
-    struct Stored: Equatable {
-        let position: LogPosition
-        /// Relative to the data directory.
-        let path: String
-        let size: UInt64
-        /// Of all its bytes.
-        let checksum: UInt32
-    }
-
-    /// The snapshot from which the next start begins; the log holds the entries after it.
-    private(set) var newest: Stored?
-    /// Older ones that are still being sent.
-    private var retired: [Stored] = []
-    /// A copy of the state whose entries are not all durable here yet. At most one: an optional would be copied, at
-    /// the size of a state, in every turn.
-    private var waiting: [SnapshotWriter] = []
-    /// The one that is being written.
-    private var writing: (id: UInt64, index: LogIndex)?
-    private var nextID: UInt64 = 1
-    private var retryAt = Instant.zero
-    /// The reason why the last one could not be made.
-    private(set) var trouble: String?
-
-    init(_ newest: Stored?) { self.newest = newest }
-
-    var newestIndex: LogIndex { newest?.position.index ?? 0 }
-
-    /// False if there is nothing to write and nothing to remove, as in most turns.
-    @inline(__always)
-    var hasWork: Bool { !waiting.isEmpty || !retired.isEmpty }
-
-    /// True if a snapshot of an earlier state is on disk, whole or in part.
-    func hasFile(before index: LogIndex) -> Bool {
-        min(newestIndex, writing?.index ?? .max) < index || retired.contains { $0.position.index < index }
-    }
-
-    /// True if another may be begun.
-    @inline(__always)
-    func isFree(now: Instant) -> Bool { waiting.isEmpty && writing == nil && now >= retryAt }
-
-    /// The time at which a failed one is tried again.
-    func deadline(now: Instant) -> Instant { retryAt > now ? retryAt : .never }
-
-    mutating func begin(_ state: StateMachine) {
-        waiting = [SnapshotWriter(id: nextID, state)]
-        nextID += 1
-    }
-
-    /// The writer that waits, once all entries of its state are durable here: a log that ends before a snapshot made from it counts as
-    /// damaged.
-    mutating func takeWriter(durable index: LogIndex) -> SnapshotWriter? {
-        guard let writer = waiting.first, writer.position.index <= index else { return nil }
-        waiting = []
-        writing = (writer.id, writer.position.index)
-        return writer
-    }
-
-    /// Drops a snapshot that is not being written yet, since a received one replaces the state.
-    mutating func abandonWaiting() { waiting = [] }
-
-    /// Ends the writing of snapshot `id`.
-    /// - Returns: false if it was not being written
-    mutating func finishWriting(_ id: UInt64) -> Bool {
-        guard writing?.id == id else { return false }
-        writing = nil
-        return true
-    }
-
-    mutating func failed(_ reason: String, retryAt: Instant) {
-        trouble = reason
-        self.retryAt = retryAt
-    }
-
-    /// Makes `stored` the newest snapshot.
-    mutating func replaceNewest(by stored: Stored) {
-        if let newest { retired.append(newest) }
-        newest = stored
-        trouble = nil
-    }
-
-    /// Removes the old snapshots that neither a start nor a transfer needs.
-    /// - Parameter inUse: the snapshots that are being sent
-    mutating func takeUnneeded(inUse: [Stored]) -> [Stored] {
-        guard !retired.isEmpty else { return [] }
-        defer { retired.removeAll { !inUse.contains($0) } }
-        return retired.filter { !inUse.contains($0) }
-    }
-}
-
 extension Replica {
     /// The position of the snapshot that is durable here; `.zero` without one.
     public var snapshotPosition: LogPosition { snapshots.newest?.position ?? .zero }
@@ -130,14 +38,14 @@ extension Replica {
     }
 
     /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot is larger than that, so that snapshots
-    /// at most double what is written. Large entries make one due by their size, before they are many, and so does a full disk if
+    /// at most double what is written. Large entries make one due by their size, before they are many, and so does a lack of space if
     /// segments could be removed. A snapshot that has failed is due as soon as there is something to write, so that its error does not
     /// stay.
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0 else { return false }
         if snapshots.trouble != nil || snapshots.newestIndex < cleanup.snapshotIndex { return true }
-        if isDiskFull,
+        if isDiskFull || (storage.lacksNextSegment || receiverTrouble != nil) && log.isWorthCompacting,
             log.segmentCount(through: stateMachine.lastApplied) > log.segmentCount(through: snapshots.newestIndex)
         {
             return true
@@ -172,8 +80,13 @@ extension Replica {
                 .warning, "cannot write a snapshot, so the log grows: \(reason). Retrying until it succeeds")
         }
         snapshots.failed(
-            "cannot write a snapshot: \(reason)", retryAt: now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
-        )
+            "cannot write a snapshot: \(reason)",
+            retryAt: now.advanced(byMilliseconds: settings.stallRetryMilliseconds),
+            isRemovingFiles: storage.isRemovingFiles)
+        guard snapshots.isRetrying else { return }
+        // Frees what it can for the next attempt.
+        restartTransfersThatHoldTooMuch(now: now)
+        if case .taking = receiver.phase { discardReceived() }
     }
 }
 
@@ -210,8 +123,9 @@ extension Replica {
         return needed.filter { log.bytes(after: $0.index) <= $0.limit }.map(\.index).min() ?? .max
     }
 
-    /// The size of the log that is kept for followers behind a snapshot, in bytes.
+    /// The size of the log that is kept for followers behind a snapshot, in bytes; none if the node needs the space.
     func retainedBytes(of snapshot: Snapshots.Stored) -> UInt64 {
-        2 * max(snapshot.size, settings.log.segmentSize)
+        if snapshots.isRetrying || storage.lacksNextSegment && log.room < settings.log.segmentSize / 2 { return 0 }
+        return 2 * max(snapshot.size, settings.log.segmentSize)
     }
 }

@@ -38,27 +38,36 @@ extension Replica {
     }
 
     @discardableResult
-    func emitJob(_ jobClass: DiskJob.Class, _ operations: [DiskOperation], usesReserve: Bool = false) -> DiskJob.ID {
+    func emitJob(
+        _ jobClass: DiskJob.Class, _ operations: [DiskOperation], usesReserve: Bool = false,
+        leaving reserve: SnapshotReserve? = nil
+    ) -> DiskJob.ID {
         defer { nextJob += 1 }
-        let job = DiskJob(id: nextJob, jobClass: jobClass, operations: operations, usesReserve: usesReserve)
+        let job = DiskJob(
+            id: nextJob, jobClass: jobClass, operations: operations, usesReserve: usesReserve, snapshotReserve: reserve)
         storage.running[nextJob] = job
         effects.append(.disk(job))
         return nextJob
     }
 
     private func prepareSegment(now: Instant) {
-        guard preparationJob == nil, now >= storage.preparationRetryAt, let operations = log.preparation() else {
+        guard storage.preparationJob == nil, now >= storage.preparationRetryAt, let operations = log.preparation()
+        else {
             return
         }
-        preparationJob = emitJob(.preparation, operations)
+        let isRetaining = log.segmentCount(through: snapshots.newestIndex) > 0 || snapshots.hasWork || receiver.hasFile
+        let reserve = SnapshotReserve(
+            log, snapshots, stateBytes: UInt64(stateMachine.approximateBytes), queuedBytes: UInt64(backlog),
+            isFreeing: storage.isRemovingFiles || isRetaining && log.isWorthCompacting)
+        storage.preparationJob = emitJob(.preparation, operations, leaving: reserve)
     }
 
     func diskCompleted(_ id: DiskJob.ID, now: Instant) {
         if storage.running.removeValue(forKey: id)?.jobClass == .contents {
             return stepChunks(.diskCompleted, now: now)
         }
-        if id == preparationJob {
-            preparationJob = nil
+        if id == storage.preparationJob {
+            storage.preparationJob = nil
             storage.preparationFinished()
             return log.preparationFinished()
         }

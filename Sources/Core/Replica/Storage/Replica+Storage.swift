@@ -25,6 +25,14 @@ struct Storage {
     var stalls: [Stall] = []
     /// The job of the log class that has stalled, until it is done.
     var stalledLogJob: DiskJob.ID?
+    /// The job that makes the next log segment, while it runs.
+    var preparationJob: DiskJob.ID?
+    /// True if the next segment is missing because its space is kept for a snapshot.
+    private(set) var isReserving = false
+    /// True if, since the disk has counted as full, more entries have waited for it than the log may grow by.
+    var isOverrun = false
+    /// True if the node holds back entries for the sake of its next snapshot, which takes only a moment.
+    var protectsSnapshot: Bool { isReserving || isOverrun }
     /// True if the last attempt to make the next segment failed, and the time of the next one.
     private(set) var lacksNextSegment = false
     private(set) var preparationRetryAt = Instant.zero
@@ -40,11 +48,30 @@ struct Storage {
     /// The next segment could not be made. Each attempt fills the space that is left, so the pauses grow, up to eight times the first.
     mutating func preparationFailed(now: Instant, pauseMilliseconds: UInt64) {
         lacksNextSegment = true
+        isReserving = false
         preparationRetryAt = now.advanced(byMilliseconds: pauseMilliseconds << min(preparationFailures, 3))
         preparationFailures += 1
     }
 
+    /// Such an attempt writes nothing, so it is repeated often.
+    mutating func preparationWithheld(_ job: DiskJob.ID, now: Instant) {
+        running[job] = nil
+        preparationJob = nil
+        reason = "the remaining space is kept for a snapshot"
+        lacksNextSegment = true
+        isReserving = true
+        preparationRetryAt = now.advanced(byMilliseconds: 50)
+    }
+
+    /// True while segments or snapshots are being removed.
+    var isRemovingFiles: Bool {
+        running.values.contains { job in
+            if case .remove? = job.operations.first { job.jobClass == .side } else { false }
+        }
+    }
+
     mutating func preparationFinished() {
+        isReserving = false
         lacksNextSegment = false
         preparationFailures = 0
     }
@@ -70,8 +97,8 @@ extension Replica {
         }
         let retryAt = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
         switch job.jobClass {
-        case .preparation where id == preparationJob:
-            preparationJob = nil
+        case .preparation where id == storage.preparationJob:
+            storage.preparationJob = nil
             storage.preparationFailed(now: now, pauseMilliseconds: settings.stallRetryMilliseconds)
             storage.reason = reason
             // A part of a segment only takes space.
@@ -84,6 +111,8 @@ extension Replica {
             if job.jobClass == .log {
                 storage.stalledLogJob = id
                 storage.reason = reason
+                // It cannot be installed before this job ends.
+                if receiver.isDiscardable { discardReceived() }
             }
             let rest = DiskJob(id: id, jobClass: job.jobClass, operations: Array(job.operations[completed...]))
             storage.stalls.append(Storage.Stall(job: rest, retryAt: retryAt))
@@ -108,6 +137,7 @@ extension Replica {
         retryStalls(now: now)
         let state = currentStorageState(now: now)
         if state != storageState {
+            if state != .full { storage.isOverrun = false }
             raft.step(.storage(state), now: now)
             reportStorage()
             answerReads()
@@ -115,18 +145,22 @@ extension Replica {
     }
 
     private func currentStorageState(now: Instant) -> StorageState {
+        let queued = disk.byteCount
+        let isOverrun = queued > 0 && log.isOverrun(byQueuedBytes: queued, spareBytes: chunks.freeDiskBytes)
+        if isOverrun { storage.isOverrun = true }
         // The space in the present segment and in the one made ahead is reserved already.
-        let isShort = storage.lacksNextSegment && log.room < min(1 << 20, settings.log.segmentSize / 8)
-        if isShort || storage.stalledLogJob != nil { return .full }
-        if let job = disk.inFlight, now.milliseconds(since: job.since) >= hangMilliseconds {
-            storage.reason = "a write to the log is taking longer than \(hangMilliseconds) ms"
+        let isShort = storage.lacksNextSegment && log.room < log.minimumRoom
+        // No snapshot can cover a segment before its entries are committed, and that may take an election.
+        let awaitsCommit = isShort && log.isWorthCompacting && log.segmentCount(through: raft.commitIndex) == 0
+        if isShort && !awaitsCommit || storage.stalledLogJob != nil { return .full }
+        if let job = disk.inFlight, now.milliseconds(since: job.since) >= settings.hangMilliseconds {
+            storage.reason = "a write to the log is taking longer than \(settings.hangMilliseconds) ms"
             return .hung
         }
-        return .healthy
+        guard isOverrun else { return .healthy }
+        storage.reason = "the entries that wait for it need the remaining space"
+        return .full
     }
-
-    /// The time after which the disk counts as hung if a job of the log is not done.
-    private var hangMilliseconds: UInt64 { max(2000, 4 * settings.raft.electionTimeoutMaxMilliseconds) }
 
     private func reportStorage() {
         switch storageState {
@@ -140,9 +174,11 @@ extension Replica {
     /// The time at which a job is retried, or the one under way counts as hung.
     var storageDeadline: Instant {
         var deadline = storage.stalls.reduce(Instant.never) { min($0, $1.retryAt) }
-        if storage.lacksNextSegment, preparationJob == nil { deadline = min(deadline, storage.preparationRetryAt) }
+        if storage.lacksNextSegment, storage.preparationJob == nil {
+            deadline = min(deadline, storage.preparationRetryAt)
+        }
         if let job = disk.inFlight, storageState == .healthy {
-            deadline = min(deadline, job.since.advanced(byMilliseconds: hangMilliseconds))
+            deadline = min(deadline, job.since.advanced(byMilliseconds: settings.hangMilliseconds))
         }
         return deadline
     }

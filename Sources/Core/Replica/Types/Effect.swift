@@ -67,6 +67,8 @@ public struct DiskJob: Sendable {
     public let operations: [DiskOperation]
     /// True for contents that may take half of the log's reserve, since they free more.
     public var usesReserve: Bool = false
+    /// For a new segment. If it does not admit that, the job is answered by `Input.segmentWithheld`.
+    public var snapshotReserve: SnapshotReserve?
 }
 
 /// A chunk of a snapshot file to be read for a follower.

@@ -1,5 +1,6 @@
 // `Diagnostics` and `ReplicaTypes` are targets of their own so that the APIs compile without `Replica` (docs/decisions/0032-build-time.md).
 @_exported public import Chunks
+@_exported public import Compaction
 @_exported public import Diagnostics
 @_exported public import Links
 @_exported public import Members

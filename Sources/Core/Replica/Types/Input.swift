@@ -22,6 +22,8 @@ public enum Input: Sendable {
 
     /// An `Effect.disk` is done: all its operations, in order.
     case diskCompleted(DiskJob.ID)
+    /// The job's `snapshotReserve` does not admit the segment, so nothing was done.
+    case segmentWithheld(DiskJob.ID)
     /// An `Effect.disk` met a disk without space (ENOSPC, EDQUOT) at operation number `completed`, counted from 0: the ones before are
     /// done, of this one nothing counts, and none after it was tried.
     case diskStalled(DiskJob.ID, completed: Int, reason: String)

@@ -83,6 +83,9 @@ public struct ReplicaSettings: Sendable {
 
     public var timeouts: PeerTimeouts { PeerTimeouts(raft, requestMilliseconds: requestTimeoutMilliseconds) }
 
+    /// The time after which the disk counts as hung if a job of the log is not done.
+    var hangMilliseconds: UInt64 { max(2000, 4 * raft.electionTimeoutMaxMilliseconds) }
+
     var chunks: ChunkSettings {
         ChunkSettings(
             contents: contents, archive: archive, heartbeatMilliseconds: raft.heartbeatIntervalMilliseconds,

@@ -17,7 +17,7 @@ struct FormatFileStore {
         let leftovers = try reading { image throws(DiskReadFailure) in try ReplacedFile.repairs(in: image) }
         if let format = try existing(nodeID: nodeID) {
             let reset = try reading { image throws(DiskReadFailure) in
-                try format.discardingLog(in: image, instance: .random())
+                try format.discardingLog(in: image, instance: .random(), initial: initial)
             }
             try perform(leftovers + (reset?.operations ?? []))
             return reset?.format ?? format

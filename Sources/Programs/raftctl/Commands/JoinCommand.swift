@@ -1,5 +1,6 @@
 import ArgumentParser
 import Bytes
+import Console
 import HTTP
 
 /// `raftctl join`: adds a running node to the cluster, or changes a member's address.
@@ -17,7 +18,7 @@ struct JoinCommand: ClusterCommand {
     @Argument(help: ArgumentHelp("The node's advertised cluster address.", valueName: "host:port"))
     var address: String
 
-    @Flag(help: "Keep the node a learner, which replicates all data but does not vote.")
+    @Flag(help: "Keep the node a learner, which replicates all data but does not vote. A voter stays a voter.")
     var asLearner = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -32,5 +33,20 @@ struct JoinCommand: ClusterCommand {
             ["node_id": .string(nodeID), "addr": .string(address), "as_learner": .bool(asLearner)])
         _ = try client.send(request, to: .cluster, effect: .once).document()
         reportDone("\(nodeID) is a member at \(address)")
+        guard asLearner, let role = votingRole(on: client) else { return }
+        Console.complain(
+            """
+            warning: \(nodeID) \(role), because --as-learner does not demote a member. To make it a learner, run \
+            raftctl leave \(nodeID), and then repeat this command
+            """)
+    }
+
+    /// The rest of a sentence if the node votes or is about to; `nil` for a learner, or if the cluster does not say.
+    private func votingRole(on client: ClusterClient) -> String? {
+        // discarded: the join has succeeded, and its exit status must not change
+        guard let status = try? client.leaderStatus(), status.hasMember(calledBy: nodeID) else { return nil }
+        guard status.learners.contains(nodeID) else { return "stays a voter" }
+        let isPromoted = status.document["promoting"]?.array?.contains(.string(nodeID)) == true
+        return isPromoted ? "still becomes a voter" : nil
     }
 }

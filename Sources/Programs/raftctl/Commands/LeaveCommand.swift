@@ -8,7 +8,7 @@ struct LeaveCommand: ClusterCommand {
         commandName: "leave", abstract: "Removes a member from the cluster, whether or not it is running.",
         discussion: """
             Fails if the member is the last voter, or if the remaining reachable voters would not form a majority. The \
-            cluster cannot use its data directory afterwards.
+            node keeps its data directory, and raftctl join can add it again as it is.
             """)
 
     @Argument(help: "The member's ID or cluster address.")

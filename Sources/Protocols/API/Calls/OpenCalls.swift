@@ -38,15 +38,14 @@ public final class OpenCalls {
         /// The token was revoked, has expired, or has other rules now.
         case tokenRevoked
         case stateCorrupt(reason: String)
-        /// The node is no member any more, so its state no longer changes.
-        case nodeRemoved
+        /// The node is not a member of the cluster that its clients expect.
+        case nodeWithdrawn(reason: String)
         case nodeStopping
 
         public var message: String {
             switch self {
             case .tokenRevoked: "the token was revoked, or its rules were changed, while the request waited"
-            case .stateCorrupt(let reason): reason
-            case .nodeRemoved: "this node was removed from its cluster; use another node"
+            case .stateCorrupt(let reason), .nodeWithdrawn(let reason): reason
             case .nodeStopping: "this node is shutting down; use another node"
             }
         }
@@ -213,7 +212,8 @@ public final class OpenCalls {
     private var nodeReason: EndReason? {
         if let reason = replica.corruptionReason { return .stateCorrupt(reason: reason) }
         if isStopping { return .nodeStopping }
-        return replica.standing.mayRecover ? nil : .nodeRemoved
+        let standing = replica.standing
+        return standing.mayRecover ? nil : .nodeWithdrawn(reason: standing.withdrawal ?? EndReason.nodeStopping.message)
     }
 
     private static func ends(_ kind: Kind, _ reason: EndReason) -> Bool {
@@ -221,7 +221,7 @@ public final class OpenCalls {
         case .tokenRevoked: true
         // The replica itself rejects what a request may not read, and operators still need the status.
         case .stateCorrupt: kind != .request
-        case .nodeRemoved, .nodeStopping: !kind.isFinite
+        case .nodeWithdrawn, .nodeStopping: !kind.isFinite
         }
     }
 

@@ -78,6 +78,7 @@ extension OpenAPISchemas {
             "term": "count", "leader_id": "string|null", "commit_index": "count", "last_applied": "count",
             "log_length": "count", "peers": ["string"],
             "peer_addrs": {"type": "object", "additionalProperties": "string"}, "learners": ["string"],
+            "promoting": ["string"],
             "is_learner": "boolean", "cluster_id": "string|null", "first_log_index": "count", "snapshot_index": "count",
             "fault_tolerance": "count", "client_addrs": {"type": "object", "additionalProperties": "string"},
             "removed": "boolean", "not_ready": "string|null",

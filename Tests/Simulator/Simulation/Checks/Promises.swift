@@ -42,7 +42,7 @@ struct Promises {
         case .heartbeat(let answer): if answer.isAccepted { promise(response.header.term) }
         // A bare term promises nothing.
         case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
-            .invite, .ping, .joinCheck, .refused:
+            .invite, .ping, .joinCheck, .affiliation, .refused:
             break
         }
     }

@@ -39,6 +39,10 @@ public final class SimulatedNode {
     public var diskHangsUntil = Instant.zero
     /// True while nothing on the disk may grow.
     public var hasNoSpace = false
+    /// The size of the disk in bytes; `nil` if it is unlimited.
+    public var capacity: Int?
+    /// The bytes that each job of the disk writes in a microsecond; `nil` if its size does not matter.
+    public var diskSpeed: Int?
     /// True if the power goes as soon as the node has sent what its next turn led to.
     public var crashesAfterTurn = false
     /// True if an operator wants it out: if it forms with `--peers` and its disk holds nothing, it finds itself a stranger and stops.
@@ -108,9 +112,24 @@ public final class SimulatedNode {
     func perform(_ operations: [DiskOperation]) -> Int {
         for (place, operation) in operations.enumerated() {
             if hasNoSpace && disk.needsSpace(for: operation) { return place }
+            if let capacity, disk.growth(by: operation) > max(0, capacity - disk.usedBytes) { return place }
             if !isGone(operation) { disk.perform(operation) }
         }
         return operations.count
+    }
+
+    /// True if the job's segment would take the space of a snapshot.
+    func isWithheld(_ job: DiskJob) -> Bool {
+        guard let capacity, let reserve = job.snapshotReserve else { return false }
+        let written = disk.names[SnapshotFile.writingPath].map { disk.files[$0].contents.count } ?? 0
+        return !reserve.admitsSegment(freeBytes: UInt64(max(0, capacity - disk.usedBytes + written)))
+    }
+
+    /// Reports the free space beyond the daemon's `LogReserve`.
+    func measureSpace() {
+        guard let capacity, let replica else { return }
+        let reserve = 5 * Int(replica.settings.log.segmentSize) + replica.stateMachine.approximateBytes
+        replica.chunks.freeDiskBytes = UInt64(max(0, capacity - disk.usedBytes - reserve))
     }
 
     /// True for the removal of a chunk that a fault has taken.

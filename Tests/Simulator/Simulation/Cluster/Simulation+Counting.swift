@@ -26,7 +26,7 @@ extension Simulation {
         case .refused(.removed): counters.add(.removedNodeRefused)
         case .refused(.unbound), .refused(.otherInstance), .refused(.otherCluster): counters.add(.strangerRefused)
         case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
-            .invite, .ping, .joinCheck:
+            .invite, .ping, .joinCheck, .affiliation:
             break
         }
     }

@@ -6,9 +6,11 @@ import StateMachine
 // The disks of machines: one job of each class at a time, a snapshot a step at a time, reads beside them.
 
 extension Simulation {
-    func diskTime(_ node: SimulatedNode) -> Instant {
+    func diskTime(_ node: SimulatedNode, for operations: [DiskOperation] = []) -> Instant {
         let range = node.diskMicroseconds ?? settings.diskMicroseconds
-        return max(now, node.diskHangsUntil).advanced(byMicroseconds: UInt64.random(in: range, using: &random))
+        let transfer = node.diskSpeed.map { speed in operations.reduce(0) { $0 + $1.writtenBytes } / speed } ?? 0
+        let duration = UInt64.random(in: range, using: &random) + UInt64(transfer)
+        return max(now, node.diskHangsUntil).advanced(byMicroseconds: duration)
     }
 
     // MARK: Jobs
@@ -22,15 +24,20 @@ extension Simulation {
     }
 
     private func startJob(_ node: SimulatedNode, queue: Int) {
-        self.queue.add(.diskDone(node: node.place, boot: node.boot, queue: queue), at: diskTime(node))
+        let job = node.jobs[queue][0]
+        let end = diskTime(node, for: node.isWithheld(job) ? [] : job.operations)
+        self.queue.add(.diskDone(node: node.place, boot: node.boot, queue: queue), at: end)
     }
 
     func finishJob(_ node: SimulatedNode, boot: UInt64, queue: Int) {
         guard node.isRunning, node.boot == boot else { return }
         if node.failsNextSync, failSync(of: node, queue: queue) { return }
         let job = node.jobs[queue].removeFirst()
-        let completed = node.perform(job.operations)
+        let isWithheld = node.isWithheld(job)
+        let completed = isWithheld ? 0 : node.perform(job.operations)
         if !node.jobs[queue].isEmpty { startJob(node, queue: queue) }
+        if job.jobClass == .preparation || node.replica?.chunks.freeDiskBytes == .max { node.measureSpace() }
+        if isWithheld { return deliver(.segmentWithheld(job.id), to: node.place, boot: boot) }
         let isDone = completed == job.operations.count
         if !isDone { noteStall() }
         if job.jobClass == .contents {
@@ -77,7 +84,7 @@ extension Simulation {
             return deliver(.snapshotWritten(writer.result), to: node.place, boot: node.boot)
         }
         node.snapshotStep = (writer, operations)
-        queue.add(.snapshotStep(node: node.place, boot: node.boot), at: diskTime(node))
+        queue.add(.snapshotStep(node: node.place, boot: node.boot), at: diskTime(node, for: operations))
     }
 
     func finishSnapshotStep(_ node: SimulatedNode, boot: UInt64) {

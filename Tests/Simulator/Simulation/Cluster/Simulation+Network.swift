@@ -70,7 +70,9 @@ extension Simulation {
     func arrive(_ request: PeerRequest, exchange: UInt64, at recipient: Int) {
         let node = nodes[recipient]
         guard node.isRunning else { return fail(exchange, .notSent(reason: "connection refused")) }
-        if case .joinCheck = request.body, let release = Release(node.version), release < Release(0, 9) {
+        if case .joinCheck(let check) = request.body, let release = Release(node.version),
+            release < Release(0, check == .affiliation ? 10 : 9)
+        {
             return fail(exchange, .unreadable(reason: "responded with status 400"))
         }
         let token = network.token(for: exchange, at: recipient)

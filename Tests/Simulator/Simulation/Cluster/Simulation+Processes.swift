@@ -103,9 +103,8 @@ extension Simulation {
             node.disk.perform(try ReplacedFile.repairs(in: node.disk))
             if let size = try node.disk.size(of: FormatFile.path) {
                 let format = try FormatFile.decode(try node.disk.read(FormatFile.path, offset: 0, count: Int(size)))
-                guard let reset = try format.discardingLog(in: node.disk, instance: random.nextID()) else {
-                    return format
-                }
+                let reset = try format.discardingLog(in: node.disk, instance: random.nextID(), initial: node.maxFormat)
+                guard let reset else { return format }
                 forgetInstance(of: node)
                 node.disk.perform(reset.operations)
                 return reset.format

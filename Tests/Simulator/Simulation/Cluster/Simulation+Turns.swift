@@ -27,6 +27,7 @@ extension Simulation {
         guard !node.isPaused else { return }
         (replica.budget as? ShortTurns)?.beginTurn()
         let effects = countedByCallgrind { replica.flush(now: node.clock.local(now), wallClock: node.clock.wall(now)) }
+        if let broken = replica.brokenInvariant() { return fail(Violation("\(node.nodeID) breaks: \(broken)")) }
         do throws(Violation) {
             try check(node, replica)
         } catch {

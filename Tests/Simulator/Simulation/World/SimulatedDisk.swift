@@ -65,13 +65,20 @@ public struct SimulatedDisk: DirectoryImage, Sendable {
 
     /// True if an operation takes space that no file has yet.
     func needsSpace(for operation: DiskOperation) -> Bool {
+        if case .create = operation { true } else { growth(by: operation) > 0 }
+    }
+
+    /// The bytes by which an operation lengthens its file.
+    func growth(by operation: DiskOperation) -> Int {
         switch operation {
-        case .create: true
-        case .write(let path, let offset, let bytes): files[file(path)].contents.count < Int(offset) + bytes.count
-        case .writeZeros(let path, let offset, let count): files[file(path)].contents.count < Int(offset + count)
-        default: false
+        case .write(let path, let offset, _), .writeZeros(let path, let offset, _):
+            max(0, Int(offset) + operation.writtenBytes - files[file(path)].contents.count)
+        default: 0
         }
     }
+
+    /// The size of all files.
+    public var usedBytes: Int { Set(names.values).reduce(0) { $0 + files[$1].contents.count } }
 
     func file(_ path: String) -> Int {
         guard let file = names[path] else { preconditionFailure("\(path) does not exist") }
@@ -211,5 +218,15 @@ extension SimulatedDisk {
         else { return false }
         files[file(segment.path)] = segment.file
         return true
+    }
+}
+
+extension DiskOperation {
+    var writtenBytes: Int {
+        switch self {
+        case .write(_, _, let bytes): bytes.count
+        case .writeZeros(_, _, let count): Int(count)
+        default: 0
+        }
     }
 }

@@ -5,7 +5,7 @@ import subprocess
 from testbed.programs import REPOSITORY
 
 PATCHES = REPOSITORY / "Tests" / "Mutants"
-INPUTS = ("Package.swift", "Sources", "Tests", "deploy/prometheus")
+INPUTS = ("Package.swift", "Sources", "Tests", "deploy/prometheus", "docs/operations/capacity.md")
 """What is compiled, and what the catchers' tests read."""
 
 

@@ -14,7 +14,9 @@ BUILD_SECONDS = 3600
 CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
 if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
-let simulated = ["Bytes", "Raft", "StateMachine", "Chunks", "Links", "Members", "Replica", "History", "Simulation"]
+let simulated = [
+    "Bytes", "Raft", "StateMachine", "Chunks", "Compaction", "Links", "Members", "Replica", "History", "Simulation",
+]
 for target in package.targets where simulated.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
 }

@@ -1,28 +1,29 @@
-import Raft
-import StateMachine
+public import Raft
+public import StateMachine
 
 /// The newest snapshot in a data directory, and the cleaning up around it.
-struct FoundSnapshot {
-    struct Newest {
-        let stored: Snapshots.Stored
+public struct FoundSnapshot {
+    public struct Newest {
+        public let stored: Snapshots.Stored
         /// True if it came from a leader. Then a crash may have come after it got its name and before the log continued behind it.
         let isReceived: Bool
-        let stateMachine: StateMachine
+        public let stateMachine: StateMachine
         let cluster: ClusterID
 
-        var forLog: Recovery.Snapshot {
+        public var forLog: Recovery.Snapshot {
             Recovery.Snapshot(position: stored.position, isReceived: isReceived, clusterID: cluster)
         }
     }
 
-    let newest: Newest?
+    public let newest: Newest?
     /// Operations that make durable what was found and remove what a crash left, to be performed before anything relies on it.
-    let repairs: [DiskOperation]
+    public let repairs: [DiskOperation]
 
     /// Loads the newest snapshot. An older one never takes its place, since the log behind that one is gone.
     /// - Throws: `RecoveryFailure` if the snapshot is damaged, does not hold what its name says, or belongs to another cluster than
     ///   `FORMAT` says
-    static func find(in image: some DirectoryImage, cluster: ClusterID) throws(RecoveryFailure) -> FoundSnapshot {
+    public static func find(in image: some DirectoryImage, cluster: ClusterID) throws(RecoveryFailure) -> FoundSnapshot
+    {
         let names = try RecoveryFailure.reading(try image.names(in: SnapshotFile.directory))
         let snapshots = names.compactMap(SnapshotFile.parse)
         // Of two at one index the received one is newer.

@@ -1,0 +1,111 @@
+public import Raft
+public import StateMachine
+
+/// The snapshots of this node: the newest on disk, and the one that is being made.
+public struct Snapshots {
+    /// A snapshot file that is whole and durable.
+    public struct Stored: Equatable, Sendable {
+        public let position: LogPosition
+        /// Relative to the data directory.
+        public let path: String
+        public let size: UInt64
+        /// Of all its bytes.
+        public let checksum: UInt32
+
+        public init(position: LogPosition, path: String, size: UInt64, checksum: UInt32) {
+            self.position = position
+            self.path = path
+            self.size = size
+            self.checksum = checksum
+        }
+    }
+
+    /// The snapshot from which the next start begins; the log holds the entries after it.
+    public private(set) var newest: Stored?
+    /// Older ones that are still being sent.
+    private var retired: [Stored] = []
+    /// A copy of the state whose entries are not all durable here yet. At most one: an optional would be copied, at
+    /// the size of a state, in every turn.
+    private var waiting: [SnapshotWriter] = []
+    /// The one that is being written.
+    private var writing: (id: UInt64, index: LogIndex)?
+    private var nextID: UInt64 = 1
+    private var retryAt = Instant.zero
+    /// The reason why the last one could not be made.
+    public private(set) var trouble: String?
+    /// The failures in a row that no pending removal of files explains.
+    private var failures = 0
+
+    public init(_ newest: Stored?) { self.newest = newest }
+
+    public var newestIndex: LogIndex { newest?.position.index ?? 0 }
+
+    public var isWriting: Bool { writing != nil }
+    /// True if snapshots keep failing although the node has freed all that it can.
+    public var isFutile: Bool { failures >= 3 }
+    /// True after a failure, while the next attempt may still succeed.
+    public var isRetrying: Bool { trouble != nil && !isFutile }
+
+    /// False if there is nothing to write and nothing to remove, as in most turns.
+    @inline(__always)
+    public var hasWork: Bool { !waiting.isEmpty || !retired.isEmpty }
+
+    /// True if a snapshot of an earlier state is on disk, whole or in part.
+    public func hasFile(before index: LogIndex) -> Bool {
+        min(newestIndex, writing?.index ?? .max) < index || retired.contains { $0.position.index < index }
+    }
+
+    /// True if another may be begun.
+    @inline(__always)
+    public func isFree(now: Instant) -> Bool { waiting.isEmpty && writing == nil && now >= retryAt }
+
+    /// The time at which a failed one is tried again.
+    public func deadline(now: Instant) -> Instant { retryAt > now ? retryAt : .never }
+
+    public mutating func begin(_ state: StateMachine) {
+        waiting = [SnapshotWriter(id: nextID, state)]
+        nextID += 1
+    }
+
+    /// The writer that waits, once all entries of its state are durable here: a log that ends before a snapshot made from it counts as
+    /// damaged.
+    public mutating func takeWriter(durable index: LogIndex) -> SnapshotWriter? {
+        guard let writer = waiting.first, writer.position.index <= index else { return nil }
+        waiting = []
+        writing = (writer.id, writer.position.index)
+        return writer
+    }
+
+    /// Drops a snapshot that is not being written yet, since a received one replaces the state.
+    public mutating func abandonWaiting() { waiting = [] }
+
+    /// Ends the writing of snapshot `id`.
+    /// - Returns: false if it was not being written
+    public mutating func finishWriting(_ id: UInt64) -> Bool {
+        guard writing?.id == id else { return false }
+        writing = nil
+        return true
+    }
+
+    public mutating func failed(_ reason: String, retryAt: Instant, isRemovingFiles: Bool) {
+        if !isRemovingFiles { failures += 1 }
+        trouble = reason
+        self.retryAt = retryAt
+    }
+
+    /// Makes `stored` the newest snapshot.
+    public mutating func replaceNewest(by stored: Stored) {
+        if let newest { retired.append(newest) }
+        newest = stored
+        trouble = nil
+        failures = 0
+    }
+
+    /// Removes the old snapshots that neither a start nor a transfer needs.
+    /// - Parameter inUse: the snapshots that are being sent
+    public mutating func takeUnneeded(inUse: [Stored]) -> [Stored] {
+        guard !retired.isEmpty else { return [] }
+        defer { retired.removeAll { !inUse.contains($0) } }
+        return retired.filter { !inUse.contains($0) }
+    }
+}
