@@ -41,12 +41,12 @@ import Testing
         #expect(try read("GET /v1/sessions/c/entries/latest")["revision"] == 2)
     }
 
-    @Test(arguments: [[#"If-None-Match: "5""#], ["If-None-Match: x"], ["If-Match: *", "If-None-Match: *"]])
-    mutating func aDeleteHonorsOnlyTheWildcardOfIfNoneMatch(ignored: [String]) throws {
+    /// Excluding a revision takes two commands, which Tests/System/conditions covers.
+    @Test mutating func aDeleteHonorsTheWildcardOfIfNoneMatchAndIgnoresAMalformedOne() throws {
         try write(#"{"append":[{"data":1}]}"#)
         #expect(try read("DELETE /v1/sessions/c", nil, ["If-None-Match: *"])["code"] == "revision_mismatch")
         #expect(try data() == [1])
-        #expect(try read("DELETE /v1/sessions/c", nil, ignored)["deleted"] == true)
+        #expect(try read("DELETE /v1/sessions/c", nil, ["If-None-Match: x"])["deleted"] == true)
     }
 
     @Test mutating func aFailedConditionChangesNothing() throws {

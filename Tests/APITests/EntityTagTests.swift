@@ -66,7 +66,7 @@ import Testing
 
     @Test func aStarBesideAnotherLineIsRefused() throws {
         #expect(try refusal { _ = try EntityTags(["*", "\"1\""], header: "If-Match") }.status == .badRequest)
-        #expect(try refusal { _ = try EntityTags(["*", "*"], header: "If-Match") }.status == .badRequest)
+        #expect(try EntityTags(["*", "*"], header: "If-Match") == .any)
     }
 
     @Test func weakComparisonLooksAtTheRevisionAlone() throws {

@@ -124,7 +124,7 @@ import Testing
             ("POST /v1/leases/a/renew", "{}", nil, "`token`"), ("DELETE /v1/leases/a", nil, nil, "token=TOKEN"),
             ("DELETE /v1/kv/k", nil, "a", "NAME;TOKEN"), ("DELETE /v1/kv/k", nil, ";1", "`If-Lease`"),
             ("GET /v1/kv/k", nil, "a;1", "applies only to writes"),
-            ("DELETE /v1/tokens/t", nil, "a;1", "applies only to writes"),
+            ("DELETE /v1/tokens/t", nil, "a;1", "cannot honour If-Lease"),
         ] as [(String, String?, String?, String)])
     func whatIsWrongIsNamedAndChangesNothing(line: String, body: String?, lease: String?, reason: String) throws {
         var world = APIWorld()

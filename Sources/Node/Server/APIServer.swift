@@ -264,19 +264,37 @@ final class APIServer {
     ) throws(APIError) {
         let (route, admitted) = try routes.admit(request, by: caller, clock: { WallClock.milliseconds })
         loop.begin(route.path.text)
+        guard let digests = try BodyDigests(of: request, route) else {
+            return try perform(route, admitted, handle, routes)
+        }
+        digests.verify(request.body, on: workers, while: { handle.isConnected }) { [self] mismatch in
+            do throws(APIError) {
+                if let mismatch { throw mismatch }
+                try perform(route, admitted, handle, routes)
+            } catch {
+                refuse(request, error, handle, routes)
+            }
+        }
+    }
+
+    private func perform(
+        _ route: Route, _ admitted: APIRequest, _ handle: ResponseHandle, _ routes: Routes
+    ) throws(APIError) {
+        let caller = admitted.caller
+        let size = admitted.http.body.count
         switch route.action {
         case .ask(let read):
-            guard route.body == .document || route.body == .conversation, request.body.count > JSONParser.inlineBytes
+            guard route.body == .document || route.body == .conversation, size > JSONParser.inlineBytes
             else {
                 return try submit(try admitted.call(read), by: caller, handle)
             }
-            workers.run(request.body.count > Self.shortParseBytes ? .long : .short, while: { handle.isConnected }) {
+            workers.run(size > Self.shortParseBytes ? .long : .short, while: { handle.isConnected }) {
                 Result { () throws(APIError) in try admitted.call(read) }
             } then: { [self] call in
                 do throws(APIError) {
                     try submit(try call.get(), by: caller, handle)
                 } catch {
-                    refuse(request, error, handle, routes)
+                    refuse(admitted.http, error, handle, routes)
                 }
             }
         case .administer(let read):
@@ -343,14 +361,14 @@ final class APIServer {
         case .usage: try reportUsage(request, handle)
         case .mcp:
             guard let mcp else { throw routes.notFound(request.http) }
-            try mcp.handle(request.http, by: request.caller, handle)
+            try mcp.handle(request.http, by: try request.leasedCaller(), handle)
         case .sse:
             guard let sse else { throw routes.notFound(request.http) }
-            try sse.open(request.http, by: request.caller, handle)
+            try sse.open(request.http, by: try request.leasedCaller(), handle)
         case .message:
             guard let sse else { throw routes.notFound(request.http) }
-            try sse.takeMessage(request.http, by: request.caller, handle)
-        case .relayedMessage: takeRelayed(try RelayedMessage(request.http), by: request.caller, handle)
+            try sse.takeMessage(request.http, by: try request.leasedCaller(), handle)
+        case .relayedMessage: takeRelayed(try RelayedMessage(request.http), by: try request.leasedCaller(), handle)
         case .peer(let path):
             let message = try path.message(in: request.http)
             try authenticator.check(message.header.sender, against: handle.client)
@@ -370,13 +388,4 @@ final class APIServer {
             handle.respond(message.response(to: error))
         }
     }
-}
-
-/// The times of event streams, in milliseconds.
-struct StreamTimes {
-    /// The time without an event after which a comment is sent, so that proxies keep the connection open.
-    var idle: UInt64 = 10_000
-    /// The minimum duration of an MCP session's stream. It then ends in order, and the client resumes it. The official SDK gives up a
-    /// stream that has broken twice since it last ended in order.
-    var session: UInt64 = 240_000
 }

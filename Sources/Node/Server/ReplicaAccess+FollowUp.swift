@@ -17,6 +17,7 @@ extension ReplicaAccess {
             guard let next = followUp(answer),
                 logContents >= .upgrades || nodeState(clientAddress: nil).status.role == .leader
             else { return handle.respond(call.respond(answer)) }
+            if let further = next.followUp { return submit(next, then: further, by: caller, handle) }
             submit(next.question, by: caller, for: .response(handle, next.respond))
         }
         submit(call.question, by: caller, for: .completion(complete))

@@ -57,6 +57,10 @@ final class SSETransport {
         else {
             throw RelayedMessage.unknownSession
         }
+        if let lease = caller.lease, session.connection.caller.lease.map({ $0 != lease }) ?? true {
+            throw .badRequest(
+                "invalid_lease", "send the same lease header with GET /sse, or give the tool's argument `if_lease`")
+        }
         let refusal = if let refusal = message.refusal { refusal } else { try refusal(in: session) }
         if let refusal {
             session.connection.refuse(message.body, refusal)

@@ -34,7 +34,7 @@ enum KeyValue {
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
         let key = try key(request)
-        let condition = try request.deleteCondition()
+        let condition = try request.ifMatch()
         let retryKey = try request.idempotencyKey(path: path + key)
         return APICall(.write(.delete(key: key, condition: condition), key: retryKey), written)
     }
@@ -62,12 +62,20 @@ enum KeyValue {
         let (prefix, startAfter) = (request.parameters.first("prefix") ?? [], request.startAfterKey)
         let (limit, consistency) = (try request.limit(), try request.consistency())
         let delimiter = try delimiter(request)
+        let prefixes = request.parameters.all("prefix")
+        let isUnion = prefixes.contains { $0 != prefix }
         guard try request.flag("values") ?? (delimiter == nil) else {
+            guard !isUnion else {
+                throw .badRequest("invalid_query", "a list without values takes one prefix: send one request for each")
+            }
             let query = Query.level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit)
             return APICall(.read(query, consistency), level)
         }
         guard delimiter == nil else {
             throw .badRequest("invalid_query", "delimiter lists keys without their values: omit values=true")
+        }
+        if isUnion, let call = try KeyUnion(prefixes, startAfter: startAfter, limit: limit, consistency).call {
+            return call
         }
         let query = Query.list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: PageLimit.maxBytes)
         return APICall(.read(query, consistency), page)
@@ -131,15 +139,19 @@ enum KeyValue {
 
     @Sendable private static func page(_ answer: Answer) -> HTTPResponse {
         guard case .page(let page) = answer else { return answer.refusal }
-        let bytes = page.entries.reduce(128) { $0 + $1.key.count + $1.value.count + 64 }
+        return Self.page(page.entries, next: page.next, revision: page.revision)
+    }
+
+    static func page(_ entries: [Page.Entry], next: [UInt8]?, revision: UInt64) -> HTTPResponse {
+        let bytes = entries.reduce(128) { $0 + $1.key.count + $1.value.count + 64 }
         return .object(reserving: bytes) { json in
-            json.pair("revision", page.revision)
-            json.list("entries", page.entries) { entry, json in
+            json.pair("revision", revision)
+            json.list("entries", entries) { entry, json in
                 json.pair(key: entry.key)
                 json.pair(value: entry.value)
                 json.pair("revision", entry.revision)
             }
-            json.pair(nextKey: page.next)
+            json.pair(nextKey: next)
         }
     }
 }

@@ -94,6 +94,8 @@ enum Leases {
     // MARK: Writes
 
     static func acquire(_ request: APIRequest) throws(APIError) -> APICall {
+        // A held lease is never granted, so `If-None-Match: *` needs only to be well-formed.
+        _ = try request.putCondition()
         let name = try request.name()
         let (command, milliseconds) = try request.readObject("invalid_body") { object in
             let arguments = try Arguments(object, allowed: ["owner", "ttl", "value", "wait"])

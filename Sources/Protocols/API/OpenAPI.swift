@@ -83,8 +83,15 @@ enum OpenAPI {
     @_optimize(none)
     private static func document(_ operation: OpenAPIOperation, _ tag: OpenAPITag, _ route: Route) -> JSONValue {
         let writes: Bool = operation.isWrite && !(route.methods.first?.isSafe ?? true)
-        var headers: [OpenAPIHeader] = operation.headers
-        if writes, tag.kind == .data { headers += [.idempotencyKey, .ifLease, .endLease] }
+        var headers: [OpenAPIHeader] = []
+        if route.conditions.contains(.match) { headers.append(.ifMatch) }
+        if route.conditions.contains(.absent) { headers.append(.ifAbsent) }
+        headers += operation.headers
+        if writes, tag.kind == .data { headers.append(.idempotencyKey) }
+        if route.conditions.contains(.lease) { headers += [.ifLease, .endLease] }
+        precondition(
+            !writes || (route.body == .unused) == (operation.body.document == nil),
+            "the route and the description of \(operation.request) disagree about its body")
         var parameters: [JSONValue] = headers.map {
             parameter($0.name, in: "header", isRequired: false, .string($0.description), SchemaText.schema($0.schema))
         }

@@ -37,6 +37,8 @@ public final class Route: Sendable {
 
     /// The size limit of a request's body.
     public enum Body: Sendable {
+        /// The route reads none. A write is rejected if its body has content that would be ignored.
+        case unused
         /// The value of a key, limited by `--max-value-size`.
         case value
         /// JSON whose content is limited like a value; see ``Transactions``.
@@ -92,18 +94,25 @@ public final class Route: Sendable {
     /// The known query parameters; `nil` if unknown ones are ignored.
     public let parameters: [QueryParameter]?
     public let body: Body
+    /// The conditions that a write honours. ``check(_:)`` rejects all others.
+    let conditions: Conditions
+    /// The way to make the write conditional, for that rejection.
+    let alternative: String?
     public let action: Action
 
     init(
         _ methods: [HTTPMethod], _ path: PathPattern, _ access: Access, _ action: Action, on ports: Ports = .client,
-        body: Body = .document, parameters: [QueryParameter]? = []
+        body: Body? = nil, parameters: [QueryParameter]? = [], if conditions: Conditions = [],
+        else alternative: String? = nil
     ) {
         self.ports = ports
         self.methods = methods
         self.path = path
         self.access = access
         self.parameters = parameters
-        self.body = body
+        self.body = body ?? (methods == [.delete] ? .unused : .document)
+        self.conditions = conditions
+        self.alternative = alternative
         self.action = action
     }
 

@@ -73,7 +73,7 @@ public struct Routes: Sendable {
         switch body {
         case .contents: UploadCall.wholeBytes
         case .value: maxValueSize
-        case .document: Transactions.maxBodySize(maxValueSize: maxValueSize)
+        case .document, .unused: Transactions.maxBodySize(maxValueSize: maxValueSize)
         case .conversation: SessionWrites.maxBodySize(maxAppendSize: maxAppendSize)
         case .administration: Routes.administrationBytes
         case .frame: PeerCodec.maximumFrameSize
@@ -108,7 +108,7 @@ public struct Routes: Sendable {
     /// - Parameters:
     ///   - caller: its sender, whom the route serves.
     ///   - clock: tells the Unix time in milliseconds.
-    /// - Throws: 404, 405, or 400 for an unknown query parameter.
+    /// - Throws: 404, 405, or 400 for an input that the route would ignore.
     public func admit(
         _ request: HTTPRequest, by caller: Caller, clock: @escaping @Sendable () -> UInt64
     ) throws(APIError) -> (Route, APIRequest) {
@@ -119,25 +119,34 @@ public struct Routes: Sendable {
             chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, maxAppendSize: maxAppendSize,
             maxHeapSize: maxHeapSize,
             caller: caller, clock: clock)
+        try route.check(admitted)
         return (route, admitted)
     }
 
-    /// Refuses unknown parameters: ignoring a misspelt one would change the meaning of the request.
+    /// Rejects unknown and conflicting parameters: ignoring one would change the meaning of the request.
     /// - Throws: 400, also for invalid percent-encoding.
     private func parameters(of request: HTTPRequest, _ route: Route) throws(APIError) -> QueryParameters {
         let known = route.parameters ?? []
         guard let given = QueryParameters(route.parameters == nil ? nil : request.query) else {
             throw .badRequest("invalid_query", "the query has invalid percent-encoding")
         }
-        // The Durable Streams protocol requires that they are ignored.
-        if isLogStream(request.route) { return given }
+        // A bit for each known parameter, and one for `name`.
+        var seen: UInt64 = 0
         for parameter in given.parameters {
             let name = String(decoding: parameter.name, as: UTF8.self)
             // Clients add such ones, to pass by caches.
             if parameter.name.first == UInt8(ascii: "_") { continue }
-            guard !known.contains(where: { $0.name == name }), !(route.path.part == .segment && name == "name") else {
+            let isName = route.path.part == .segment && name == "name"
+            if let place = isName ? known.count : known.firstIndex(where: { $0.name == name }) {
+                if seen >> place & 1 == 1, isName || !known[place].mayRepeat, given.first(name) != parameter.value {
+                    throw .badRequest(
+                        "invalid_query", "the query has different values for `\(name)`: send one request for each")
+                }
+                seen |= 1 << place
                 continue
             }
+            // The Durable Streams protocol requires that unknown ones are ignored.
+            if isLogStream(request.route) { continue }
             let names = known.map(\.name).joined(separator: ", ")
             throw .badRequest(
                 "invalid_query",

@@ -3,10 +3,16 @@ import HTTP
 
 /// The HTTP API of a node, one route per row. The first matching row handles a request.
 ///
-/// Ports, methods, access, query parameters, body limits and the list of paths in a 404 all derive from this table.
+/// Ports, methods, access, query parameters, conditions, bodies and the list of paths in a 404 all derive from this table.
 /// `/openapi.json` combines it with the descriptions in ``OpenAPITag``.
 extension Routes {
     private static let read: [HTTPMethod] = [.get, .head]
+
+    private static let etcdGuard = "put the condition into `compare` of POST /v3/kv/txn"
+    private static let stageGuard = "send the condition with the write that uses the stage, POST /v1/sessions/{name}"
+    private static let tagGuard = "tags have no revision: use If-Lease, or PATCH only the tags that change"
+    private static let leaseGuard = "the lease's token is the condition"
+    private static let toolGuard = "give the tool's argument `expected_revision`"
 
     static let all: [Route] = peers + others
 
@@ -22,20 +28,28 @@ extension Routes {
         [
             // Keys
             Route(read, "/v1/kv/{key...}", .permitted, .ask(KeyValue.get), parameters: [.consistency]),
-            Route([.put], "/v1/kv/{key...}", .permitted, .ask(KeyValue.put), body: .value, parameters: [.ttl, .lease]),
-            Route([.delete], "/v1/kv/{key...}", .permitted, .ask(KeyValue.delete)),
+            Route(
+                [.put], "/v1/kv/{key...}", .permitted, .ask(KeyValue.put), body: .value, parameters: [.ttl, .lease],
+                if: .all),
+            Route(
+                [.delete], "/v1/kv/{key...}", .permitted, .ask(KeyValue.delete), if: [.match, .lease],
+                else: "use If-Match, or POST /v1/txn"),
             Route(
                 read, "/v1/kv", .permitted, .ask(KeyValue.list),
-                parameters: [.prefix, .delimiter, .values, .startAfter, .limit, .consistency]),
-            Route([.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix]),
-            Route([.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease]),
+                parameters: [.keyPrefixes, .delimiter, .values, .startAfter, .limit, .consistency]),
+            Route(
+                [.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix], if: .lease,
+                else: "use DELETE /v1/kv/{key} with If-Match, or POST /v1/txn"),
+            Route(
+                [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease], if: .lease,
+                else: "put the condition into `compare`"),
             Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
                 parameters: [.prefix, .session, .sessions, .heaps, .fromRevision]),
 
             // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
-            Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
-            Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil),
+            Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil, else: etcdGuard),
+            Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil, else: etcdGuard),
             Route(read, "/version", .everybody, .tell { _ in Gateway.version }, parameters: nil),
             Route(read, "/health", .everybody, .probe(EtcdProbes.health), parameters: nil),
 
@@ -47,32 +61,43 @@ extension Routes {
                 read, "/v1/search", .permitted, .ask(Search.page),
                 parameters: [.text, .match, .prefix, .startAfter, .limit, .consistency]),
             Route(read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency]),
-            Route([.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation),
-            Route([.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete)),
-            Route([.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix]),
+            Route([.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation, if: .all),
+            Route([.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete), if: .all),
+            Route(
+                [.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix],
+                if: .lease, else: "use DELETE /v1/sessions/{name} for each log"),
             Route(
                 read, "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.entries),
                 parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .state, .consistency]),
-            Route([.post], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.append)),
             Route(
-                [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.trim), parameters: [.before]),
+                [.post], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.append), if: .lease,
+                else: "give `expected_index` or `expected_head`, or use POST /v1/sessions/{name}"),
+            Route(
+                [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.trim), parameters: [.before],
+                if: .lease, else: "use If-Lease, or replace the entries with POST /v1/sessions/{name}"),
             Route(
                 read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
                 parameters: [.fields, .consistency]),
             Route(
                 read, "/v1/sessions/{name}/stream", .permitted, .handler(.logStream),
                 parameters: QueryParameter.ofStream),
-            Route([.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork)),
-            Route([.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation),
+            Route(
+                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork), if: .lease,
+                else: "give `through`, or use If-Lease. A fork never replaces a log"),
+            Route(
+                [.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation,
+                if: .lease, else: stageGuard),
             Route(
                 [.delete], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.discardStage),
-                parameters: [.stageID]),
+                parameters: [.stageID], if: .lease, else: stageGuard),
 
             // Contents of heaps
             Route(read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency]),
-            Route([.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents),
-            Route([.delete], "/v1/heaps/{name}", .permitted, .ask(ContentsWrites.delete)),
-            Route([.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose)),
+            Route([.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents, if: .all),
+            Route(
+                [.delete], "/v1/heaps/{name}", .permitted, .ask(ContentsWrites.delete), if: [.match, .lease],
+                else: "use If-Match"),
+            Route([.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose), if: .all),
             Route(read, "/v1/chunks/{name}", .administrator, .ask(ChunkReads.get)),
 
             // Tags of heaps
@@ -80,21 +105,23 @@ extension Routes {
                 read, "/v1/heaps", .permitted, .ask(Heaps.query),
                 parameters: [.tag, .contents, .prefix, .startAfter, .limit, .consistency]),
             Route(read, "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.tags), parameters: [.consistency]),
-            Route([.put], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.replaceTags)),
-            Route([.patch], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.mergeTags)),
-            Route([.delete], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.clearTags)),
+            Route([.put], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.replaceTags), if: .lease, else: tagGuard),
+            Route([.patch], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.mergeTags), if: .lease, else: tagGuard),
+            Route([.delete], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.clearTags), if: .lease, else: tagGuard),
 
             // Leases
             Route(
                 read, "/v1/leases", .permitted, .ask(Leases.list),
                 parameters: [.prefix, .startAfter, .limit, .attachedKeys, .consistency]),
-            Route([.post], "/v1/leases", .permitted, .ask(Leases.renewAll)),
+            Route([.post], "/v1/leases", .permitted, .ask(Leases.renewAll), else: leaseGuard),
             Route(
                 read, "/v1/leases/{name}", .permitted, .ask(Leases.get),
                 parameters: [.after, .wait, .remaining, .consistency]),
-            Route([.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire)),
-            Route([.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token]),
-            Route([.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew)),
+            Route([.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire), if: [.absent, .lease]),
+            Route(
+                [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token], if: .lease,
+                else: leaseGuard),
+            Route([.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew), else: leaseGuard),
 
             // Access tokens
             Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),
@@ -104,12 +131,12 @@ extension Routes {
             Route([.delete], "/v1/tokens/{name}", .permitted, .ask(Tokens.revoke), on: .both),
 
             // The Model Context Protocol
-            Route([], "/mcp[/]", .permitted, .handler(.mcp), parameters: nil),
+            Route([], "/mcp[/]", .permitted, .handler(.mcp), parameters: nil, if: .lease, else: toolGuard),
             Route([.get], "/sse[/]", .permitted, .handler(.sse), parameters: nil),
-            Route([.post], "/message[/]", .permitted, .handler(.message), parameters: nil),
+            Route([.post], "/message[/]", .permitted, .handler(.message), parameters: nil, if: .lease, else: toolGuard),
             Route(
-                [.post], "/raft/message", .relay, .handler(.relayedMessage), on: .cluster, body: .frame, parameters: nil
-            ),
+                [.post], "/raft/message", .relay, .handler(.relayedMessage), on: .cluster, body: .frame,
+                parameters: nil, if: .lease),
 
             // The node and its cluster
             Route(read, "/v1/cluster", .metrics, .handler(.cluster), on: .both),
@@ -125,7 +152,7 @@ extension Routes {
             Route([.delete], "/v1/backup/schedule", .administrator, .ask(Backups.unschedule)),
             Route([.put], "/v1/backup/shipment", .administrator, .ask(Backups.ship)),
             Route(read, "/v1/log", .administrator, .handler(.log), parameters: [.logIndex]),
-            Route([.post], "/v1/purge", .administrator, .ask(Purges.request)),
+            Route([.post], "/v1/purge", .administrator, .ask(Purges.request), body: .unused),
             Route(read, "/v1/purge", .administrator, .handler(.purgeStatus), parameters: [.purgeIndex]),
             Route(read, "/v1/usage", .administrator, .handler(.usage), parameters: [.prefix, .usageLimit]),
             // Clients of MCP look here for an authorization server. Anything but 404 makes them begin an OAuth flow, which cannot end.

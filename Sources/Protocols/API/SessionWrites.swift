@@ -43,9 +43,6 @@ public enum SessionWrites {
         let batch = try request.readObject("invalid_body", maxDepth: maximumDepth, maxValues: maximumValues) {
             try StageBatch($0)
         }
-        guard try request.putCondition() == .none else {
-            throw .badRequest("invalid_precondition", "send the condition with the write that uses the stage")
-        }
         for staged in batch.entries where staged.entry.message == nil {
             try request.checkSize(staged.entry.byteCount, of: "a step")
         }
@@ -73,9 +70,6 @@ public enum SessionWrites {
             throw .badRequest("invalid_query", "give name=NAME to delete one session log, or a non-empty prefix=TEXT")
         }
         try APIError.unlessRead("invalid_name", "the prefix ") { try Name.validate(prefix) }
-        guard try request.deleteCondition() == .none else {
-            throw .badRequest("invalid_precondition", "If-Match applies to one session log, not to a prefix")
-        }
         let key: IdempotencyKey? = try request.idempotencyKey(path: Array("/v1/sessions".utf8))
         return APICall(.write(.deleteSessions(prefix: prefix), key: key)) { answer in
             guard case .outcome(.deletedAll(let revision, let count, let next)) = answer else { return answer.refusal }
@@ -114,10 +108,38 @@ public enum SessionWrites {
     }
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
-        var condition: Condition = try request.ifMatch()
-        // discarded: released programs may send other forms of If-None-Match, which never had an effect
-        if condition == .none, (try? request.putCondition()) == .absent { condition = .absent }
-        return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
+        let condition = try request.ifMatch()
+        // discarded: released programs may send a malformed value, which matches no revision
+        switch try? EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match") {
+        case nil: return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
+        case .any: return try write(.deleteIf(try request.putCondition()), request, "")
+        case let excluded?: return try delete(request, if: condition, unless: excluded)
+        }
+    }
+
+    /// No command excludes a revision. So a delete that never matches finds the current one, and a second requires it.
+    private static func delete(
+        _ request: APIRequest, if condition: Condition, unless excluded: EntityTags
+    ) throws(APIError) -> APICall {
+        guard try request.lease() == nil else {
+            throw .badRequest("invalid_precondition", "with a lease, give If-Match or `If-None-Match: *`")
+        }
+        let name = try request.name()
+        let key = try request.idempotencyKey(path: path(of: name, ""))
+        var call = APICall(.write(.session(SessionCommand(name, .deleteIf(.matchesAny(revisions: []))))), written)
+        call.followUp = { answer in
+            guard case .outcome(.session(.revisionMismatch(let current))) = answer else { return nil }
+            let holds = condition.holds(for: current) && current.map(excluded.matchesWeakly) != true
+            let unchanged: Condition = current.map { .matchesAny(revisions: [$0]) } ?? .absent
+            // Also sent if the condition fails, so that a retry gets its first outcome.
+            let command = SessionCommand(name, .deleteIf(holds ? unchanged : .matchesAny(revisions: [])))
+            return APICall(.write(.session(command), key: key), written)
+        }
+        return call
+    }
+
+    private static func path(of name: [UInt8], _ tail: String) -> [UInt8] {
+        Array("/v1/sessions/\(RequestTarget.percentEncoded(name))\(tail)".utf8)
     }
 
     /// - Parameter tail: the rest of the path, which belongs to the scope of an idempotency key.
@@ -125,8 +147,7 @@ public enum SessionWrites {
         _ action: SessionCommand.Action, _ request: APIRequest, _ tail: String
     ) throws(APIError) -> APICall {
         let name = try request.name()
-        let key = try request.idempotencyKey(
-            path: Array("/v1/sessions/\(RequestTarget.percentEncoded(name))\(tail)".utf8))
+        let key = try request.idempotencyKey(path: path(of: name, tail))
         return APICall(.write(.session(SessionCommand(name, action)), key: key), written)
     }
 

@@ -34,8 +34,8 @@ public struct RelayedMessage: Sendable {
     public let sessionLog: [UInt8]?
     /// The reason why the node that received it refuses it: the client is told on its stream.
     public var refusal: RPCError?
-    /// The client's `Authorization`, which the other node checks again.
-    private let authorization: String?
+    /// The client's `Authorization` and lease, which the other node checks again.
+    private let clientHeaders: [HTTPHeader]
 
     /// - Throws: 400 for a missing session id, 404 for a malformed one.
     public init(_ request: HTTPRequest) throws(APIError) {
@@ -52,7 +52,9 @@ public struct RelayedMessage: Sendable {
         session = Session(holder: holder, id: id)
         body = request.body
         sessionLog = try MCPEndpoint.sessionLog(of: request)
-        authorization = request.headers.first("authorization")
+        clientHeaders = ["Authorization", "If-Lease", "End-Lease"].compactMap { name in
+            request.headers.first(name).map { HTTPHeader(name, $0) }
+        }
         refusal = request.headers.first(RelayedMessage.refusalHeader.lowercased()).flatMap(HeaderText.decoded).map {
             .unavailable($0, code: "unavailable", .november2024)
         }
@@ -73,7 +75,7 @@ public struct RelayedMessage: Sendable {
             let text = Base64.encode(Array(refusal.message.utf8))
             headers.append(HTTPHeader(RelayedMessage.refusalHeader, "=?base64?\(text)?="))
         }
-        if let authorization { headers.append(HTTPHeader("Authorization", authorization)) }
+        headers += clientHeaders
         return HTTPClientRequest(
             .post, "/raft/message?\(RelayedMessage.parameter)=\(session)", headers: headers, body: body)
     }

@@ -76,14 +76,11 @@ public struct UploadCall: Sendable {
 
     /// The members `sha-256=:BASE64:` (RFC 9530). Other algorithms alone are refused, since the client counts on a check.
     private static func digests(in headers: HTTPHeaders) throws(APIError) -> [ContentDigest] {
-        let members = (headers.all("repr-digest") + headers.all("content-digest")).flatMap { $0.split(separator: ",") }
-        let known = members.map { $0.filter { $0 != " " }.split(separator: ":") }.filter {
-            $0.first?.lowercased() == "sha-256="
+        let digests = try BodyDigests(in: headers, algorithms: [.sha256]).expected.compactMap {
+            ContentDigest(bytes: $0.digest)
         }
-        let digests = known.compactMap {
-            $0.count == 2 ? Base64.decode(String($0[1])).flatMap(ContentDigest.init(bytes:)) : nil
-        }
-        guard members.isEmpty || !known.isEmpty && digests.count == known.count else {
+        guard !digests.isEmpty || (headers.all("repr-digest") + headers.all("content-digest")).allSatisfy(\.isEmpty)
+        else {
             throw .badRequest(
                 "invalid_digest", "Repr-Digest must be sha-256=:BASE64:, with 32 bytes between the colons")
         }
@@ -95,7 +92,7 @@ public struct UploadCall: Sendable {
 enum ContentsWrites {
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
         let heap = try request.name()
-        let operation = Operation.contents(.delete(heap: heap, try request.deleteCondition()))
+        let operation = Operation.contents(.delete(heap: heap, try request.ifMatch()))
         return APICall(.write(operation, key: try request.idempotencyKey(path: path(of: heap))), written)
     }
 

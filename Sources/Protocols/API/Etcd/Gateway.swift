@@ -12,6 +12,17 @@ public enum Gateway {
     /// The path of a call, behind `/v3/` or the like.
     public static func call(of request: APIRequest) -> ArraySlice<UInt8> { request.chosenPart ?? [] }
 
+    /// True if the call changes nothing, whatever its body.
+    static func isRead(_ request: APIRequest) -> Bool {
+        let verb = call(of: request).split(separator: UInt8(ascii: "/")).last ?? []
+        return readingVerbs.contains(String(decoding: verb, as: UTF8.self))
+    }
+
+    private static let readingVerbs = [
+        "range", "watch", "timetolive", "leases", "list", "status", "hash", "hashkv", "snapshot", "authenticate",
+        "leader", "observe",
+    ]
+
     /// The requests in the body of a stream: JSON objects, one after the other. What is none stays in one piece, for the parser to refuse.
     /// - Parameter limit: the most that are split off.
     public static func messages(in body: [UInt8], limit: Int = .max) -> [ArraySlice<UInt8>] {

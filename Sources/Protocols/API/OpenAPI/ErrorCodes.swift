@@ -33,7 +33,7 @@ enum ErrorCodes {
         compacted | 410 | This member no longer has the Raft log entry | Use another member, or a backup
         conflict | 409 | The membership change or leadership transfer is not possible or not safe now | Follow the \
         message; see `raftctl members`
-        digest_mismatch | 400 | The uploaded bytes do not match `Repr-Digest` | Check the digest and upload again
+        digest_mismatch | 400 | The body does not match `Repr-Digest` or `Content-Digest` | Check the digest and upload again
         duplicate_key | 400 | A key appears twice in one branch of a transaction | Use each key once per branch
         expectation_failed | 417 | `Expect` is not `100-continue` | Remove the header
         forbidden | 403 | The token does not permit this request | Use a token whose rules cover it
@@ -52,7 +52,7 @@ enum ErrorCodes {
         invalid_body | 400 | A field of the JSON body is missing, unknown or invalid | Fix the field that the \
         message names
         invalid_command | 500 | The state machine could not apply the write | Report it, with the node's log
-        invalid_digest | 400 | `Repr-Digest` is malformed | Send `sha-256=:BASE64:`
+        invalid_digest | 400 | `Repr-Digest` or `Content-Digest` is malformed | Send `sha-256=:BASE64:`
         invalid_event_id | 400 | `Last-Event-ID` is malformed | Send the `id` of the last event unchanged
         invalid_field | 400 | A field of a membership request is missing, unknown or invalid | Fix the field that \
         the message names

@@ -15,11 +15,10 @@ extension OpenAPITag {
                 .init(
                     request: "PUT /v1/kv/{key}", id: "putKey",
                     summary: "Sets the value of a key, optionally with a TTL or a lease.", body: .bytes,
-                    answer: "Written", created: true, headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag],
+                    answer: "Written", created: true, answerHeaders: [.entityTag],
                     errors: [409]),
                 .init(
-                    request: "DELETE /v1/kv/{key}", id: "deleteKey", summary: "Deletes a key.", answer: "Deleted",
-                    headers: [.ifMatch]),
+                    request: "DELETE /v1/kv/{key}", id: "deleteKey", summary: "Deletes a key.", answer: "Deleted"),
                 .init(
                     request: "GET /v1/kv", id: "listKeys", summary: "Lists the keys with a prefix, and their values.",
                     answer: "Keys"),
@@ -61,13 +60,13 @@ extension OpenAPITag {
                     summary:
                         "Truncates a session log, appends messages, updates its state and TTL, and writes keys, atomically.",
                     body: "SessionWrite", answer: "SessionWritten", condition: "RevisionMismatch",
-                    headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag],
+                    answerHeaders: [.entityTag],
                     others: [
                         .init(409, "The log is closed or has a writer, or the stage does not match.", "WriteConflict")
                     ]),
                 .init(
                     request: "DELETE /v1/sessions/{name}", id: "deleteSession", summary: "Deletes a session log.",
-                    answer: "Deleted", condition: "RevisionMismatch", headers: [.ifMatch, .ifAbsent]),
+                    answer: "Deleted", condition: "RevisionMismatch"),
                 .init(
                     request: "DELETE /v1/sessions", id: "deleteSessions",
                     summary: "Deletes the session logs with a prefix, up to 1,000 per request.", answer: "DeletedKeys"),
@@ -131,15 +130,15 @@ extension OpenAPITag {
                 .init(
                     request: "PUT /v1/heaps/{name}", id: "putHeap",
                     summary: "Stores the contents of a heap. Succeeds once a majority has them on disk.", body: .bytes,
-                    answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent, .expectedDigest],
+                    answer: "Stored", created: true, headers: [.expectedDigest],
                     answerHeaders: [.entityTag]),
                 .init(
                     request: "DELETE /v1/heaps/{name}", id: "deleteHeap",
-                    summary: "Deletes the contents and the tags of a heap.", answer: "Deleted", headers: [.ifMatch]),
+                    summary: "Deletes the contents and the tags of a heap.", answer: "Deleted"),
                 .init(
                     request: "POST /v1/heaps/{name}/compose", id: "composeHeap",
                     summary: "Copies or concatenates the contents of heaps without moving data.", body: "Compose",
-                    answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag]),
+                    answer: "Stored", created: true, answerHeaders: [.entityTag]),
                 .init(
                     request: "GET /v1/heaps", id: "queryHeaps",
                     summary: "Lists the heaps that have all of the given tags. Any page may be short or empty.",

@@ -22,11 +22,4 @@ extension APIRequest {
         }
         return .absent
     }
-
-    func deleteCondition() throws(APIError) -> Condition {
-        guard !http.headers.contains("if-none-match") else {
-            throw .badRequest("invalid_precondition", "DELETE accepts If-Match only")
-        }
-        return try ifMatch()
-    }
 }

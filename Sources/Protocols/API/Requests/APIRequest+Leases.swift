@@ -24,6 +24,11 @@ extension APIRequest {
         try lease().map { .underLease($0.claim, ends: $0.ends, operation) } ?? operation
     }
 
+    /// The caller for a transport of MCP, whose tools write under the request's lease.
+    public func leasedCaller() throws(APIError) -> Caller {
+        try lease().map { Caller(name: caller.name, caller.proof, caller.rules, lease: $0) } ?? caller
+    }
+
     func lease() throws(APIError) -> (claim: LeaseClaim, ends: Bool)? {
         let (needed, ended) = (http.headers.first("if-lease"), http.headers.first("end-lease"))
         guard let text = ended ?? needed else { return nil }
@@ -32,6 +37,10 @@ extension APIRequest {
                 "invalid_lease", "give either If-Lease or End-Lease, not both: End-Lease implies If-Lease")
         }
         let header = ended == nil ? "If-Lease" : "End-Lease"
+        guard http.headers.count(of: header) == 1 || http.headers.all(header).allSatisfy({ $0 == text }) else {
+            throw .badRequest(
+                "invalid_lease", "\(header) has different values, but a write can depend on one lease only")
+        }
         return (try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, text) }, ended != nil)
     }
 

@@ -22,8 +22,11 @@ public final class Caller: Sendable {
     public let name: String
     public let proof: Proof
     public let rules: AccessRules
+    /// The `If-Lease` or `End-Lease` of an MCP request.
+    public let lease: (claim: LeaseClaim, ends: Bool)?
 
-    public init(name: String, _ proof: Proof, _ rules: AccessRules) {
+    public init(name: String, _ proof: Proof, _ rules: AccessRules, lease: (claim: LeaseClaim, ends: Bool)? = nil) {
+        self.lease = lease
         self.name = name
         self.proof = proof
         self.rules = rules

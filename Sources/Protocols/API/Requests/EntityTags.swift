@@ -16,7 +16,7 @@ enum EntityTags: Equatable {
     init?(_ lines: [String], header: String) throws(APIError) {
         guard !lines.isEmpty else { return nil }
         let text = lines.joined(separator: ",")
-        if text.utf8.elementsEqual("*".utf8) {
+        if lines.allSatisfy({ $0.utf8.elementsEqual("*".utf8) }) {
             self = .any
             return
         }

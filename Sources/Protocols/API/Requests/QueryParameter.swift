@@ -7,15 +7,17 @@ public struct QueryParameter: Sendable {
     /// The JSON schema in `/openapi.json`, with the parameter's description.
     let schema: JSONValue
     var isRequired = false
+    /// True if a request may give several different values.
+    var mayRepeat = false
 }
 
 extension QueryParameter {
     /// - Parameter schema: in the notation of ``SchemaText``.
     @inline(never)
-    init(_ name: String, _ schema: String, _ description: String, isRequired: Bool = false) {
+    init(_ name: String, _ schema: String, _ description: String, isRequired: Bool = false, mayRepeat: Bool = false) {
         var described: JSONObject = SchemaText.schema(schema).object ?? JSONObject()
         described["description"] = .string(description)
-        self.init(name: name, schema: .object(described), isRequired: isRequired)
+        self.init(name: name, schema: .object(described), isRequired: isRequired, mayRepeat: mayRepeat)
     }
 
     private static let flag: String = #"{"type": "boolean", "default": false}"#
@@ -37,6 +39,10 @@ extension QueryParameter {
          "default": \(PageLimit.standard)}
         """, "The maximum number of items in a page.")
     static let prefix = QueryParameter("prefix", "string", prefixDescription)
+    /// Its schema is a string, since clients that are generated from the document pass one.
+    static let keyPrefixes = QueryParameter(
+        "prefix", "string", "Only keys with this prefix. Repeat it to list up to 32 prefixes, with their values.",
+        mayRepeat: true)
     static let wantedPrefix = QueryParameter("prefix", "string", prefixDescription, isRequired: true)
     static let sessionPrefix = QueryParameter("prefix", "Name", prefixDescription, isRequired: true)
     static let startAfter = QueryParameter("start_after", "string", startDescription)
@@ -107,7 +113,8 @@ extension QueryParameter {
         """
         {"type": "array", "maxItems": \(Heaps.maxQueryTags),
          "items": {"type": "string", "pattern": "^[^=]{1,\(HeapTag.maximumKeyCount)}="}}
-        """, "`KEY=VALUE`, with a key of at most \(HeapTag.maximumKeyCount) bytes. Repeat it to require several tags.")
+        """, "`KEY=VALUE`, with a key of at most \(HeapTag.maximumKeyCount) bytes. Repeat it to require several tags.",
+        mayRepeat: true)
     static let after = QueryParameter(
         "after", "index", "A lease token. With `wait`, the response waits until the lease has another holder.")
     static let wait = QueryParameter(

@@ -34,6 +34,10 @@ enum LeaseTools {
 
     static func renew(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         let claim = try claim(call)
+        if let header = call.context.caller.lease, header.claim != claim || header.ends {
+            throw ArgumentFailure(
+                "name", "cannot be renewed under End-Lease or another lease's If-Lease: omit the header")
+        }
         return call.read(.renew([claim])) { answer, result in
             guard case .renewed(let times) = answer else { return result.failure(answer) }
             guard let milliseconds = times[0] else { return result.failure(.outcome(.leaseLost)) }

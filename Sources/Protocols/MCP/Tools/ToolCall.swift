@@ -29,10 +29,15 @@ struct ToolCall {
         then reply: @escaping @Sendable (Answer, ToolResult) -> Reply
     ) throws(ArgumentFailure) -> Work {
         let key = try retryKey(operation, target)
-        let claim = try arguments.text("if_lease").map { (text) throws(ArgumentFailure) in
+        let named = try arguments.text("if_lease").map { (text) throws(ArgumentFailure) in
             try LeaseClaim("if_lease", String(decoding: text, as: UTF8.self))
         }
-        let ends = arguments.value("end_lease")?.bool ?? false
+        let header = context.caller.lease
+        if let named, let header, named != header.claim {
+            throw ArgumentFailure("if_lease", "differs from the lease in the request's header; give only one lease")
+        }
+        let claim = named ?? header?.claim
+        let ends = try flag("end_lease") || header?.ends == true
         guard claim != nil || !ends else {
             throw ArgumentFailure("end_lease", "is true, but `if_lease` does not name the lease to release")
         }
@@ -62,6 +67,16 @@ struct ToolCall {
         if let session = try arguments.name("session") ?? context.sessionLog { return session }
         throw ArgumentFailure(
             "session", "is missing: name a session log, or have the client send the header X-MCP-Session-Id")
+    }
+
+    /// Models also spell Booleans as Python or a form does.
+    private func flag(_ name: String) throws(ArgumentFailure) -> Bool {
+        guard let value = arguments.value(name) else { return false }
+        switch (value.string ?? String(decoding: value.encoded, as: UTF8.self)).lowercased() {
+        case "true", "yes", "on", "1": return true
+        case "false", "no", "off", "0", "null", "none", "": return false
+        default: throw ArgumentFailure(name, "must be true or false")
+        }
     }
 
     func limit() throws(ArgumentFailure) -> Int {

@@ -1,0 +1,99 @@
+import Bytes
+public import HTTP
+
+// Rejects the parts of a write that its route does not read. Ignoring them would report a false success.
+extension Route {
+    struct Conditions: OptionSet, Sendable {
+        let rawValue: Int
+
+        /// `If-Match`
+        static let match = Conditions(rawValue: 1)
+        /// `If-None-Match: *`
+        static let absent = Conditions(rawValue: 2)
+        /// `If-Lease` and `End-Lease`
+        static let lease = Conditions(rawValue: 4)
+        static let all: Conditions = [.match, .absent, .lease]
+    }
+
+    /// A larger unused body is rejected without parsing it.
+    private static let maximumUnusedBytes = 16 << 10
+
+    /// - Throws: 400.
+    func check(_ request: APIRequest) throws(APIError) {
+        guard !request.http.method.isSafe, access != .node, access != .everybody else { return }
+        if !conditions.contains(.match) { try reject("If-Match", in: request, code: "invalid_precondition") }
+        if !conditions.contains(.absent) { try reject("If-None-Match", in: request, code: "invalid_precondition") }
+        if !conditions.contains(.lease) {
+            try reject("If-Lease", in: request, code: "invalid_lease")
+            try reject("End-Lease", in: request, code: "invalid_lease")
+        }
+        if body == .unused {
+            try checkUnusedBody(of: request)
+        } else if body != .contents, request.http.headers.contains("content-range") {
+            try checkContentRange(of: request.http)
+        }
+    }
+
+    @inline(__always)
+    private func reject(_ header: String, in request: APIRequest, code: String) throws(APIError) {
+        guard request.http.headers.contains(header), access != .etcd || !Gateway.isRead(request) else { return }
+        let remedy = alternative.map { "; \($0)" } ?? ": omit the header"
+        throw .badRequest(code, "\(summary(of: request.http)) cannot honour \(header), and changed nothing\(remedy)")
+    }
+
+    private func checkContentRange(of request: HTTPRequest) throws(APIError) {
+        let whole = "bytes 0-\(request.body.count - 1)/\(request.body.count)"
+        guard request.headers.all("content-range").contains(where: { $0.lowercased() != whole }) else { return }
+        throw .badRequest(
+            "invalid_request",
+            "\(summary(of: request)) cannot write a part, and changed nothing: send the whole body without Content-Range"
+        )
+    }
+
+    /// Clients' libraries send bodies such as `{}`, or repeat the path and the query there.
+    private func checkUnusedBody(of request: APIRequest) throws(APIError) {
+        let body = request.http.body
+        if body.count <= Self.maximumUnusedBytes {
+            if body.allSatisfy({ $0 <= 0x20 }) || body[...] == request.http.query { return }
+            // discarded: a body that is not JSON is rejected below
+            let value = try? SavedText.json(body, maxDepth: 4, maxValues: .max)
+            if let value, value.object?.members.allSatisfy(request.implies) ?? [.null, "", []].contains(value) {
+                return
+            }
+        }
+        let inputs = ["the path"] + (parameters ?? []).map { "the parameter `\($0.name)`" }
+        let remedy = path.text.hasSuffix("/tags") ? ". To delete some tags, PATCH them with null" : ""
+        throw .badRequest(
+            "invalid_body",
+            """
+            \(summary(of: request.http)) would ignore the body, and changed nothing: omit it. The request reads only \
+            \(inputs.joined(separator: " and "))\(remedy)
+            """)
+    }
+
+    private func summary(of request: HTTPRequest) -> String {
+        "\(request.methodText) \(path.text.replacing("...", with: "").replacing("[/]", with: ""))"
+    }
+}
+
+extension BodyDigests {
+    /// `nil` if there is nothing to verify before the route runs. An upload verifies its own body, which is streamed.
+    /// - Throws: 400 for a malformed digest.
+    @inline(__always)
+    public init?(of request: HTTPRequest, _ route: Route) throws(APIError) {
+        guard route.body != .frame, route.body != .contents, route.body != .unused, !request.method.isSafe,
+            request.headers.contains("content-digest") || request.headers.contains("repr-digest")
+        else { return nil }
+        try self.init(in: request.headers, algorithms: [.sha256, .sha512])
+    }
+}
+
+extension APIRequest {
+    /// True if a field of the body is null, or repeats the path or the query.
+    fileprivate func implies(_ field: JSONObject.Member) -> Bool {
+        let value = field.value.string.map { Array($0.utf8) } ?? field.value.encoded
+        let name = chosenPart.map(RequestTarget.percentDecoded) ?? parameters.first("name")
+        let isName = ["key", "name", "session", "heap"].contains(field.key) && value == name
+        return field.value.isNull || isName || value == parameters.first(field.key)
+    }
+}
