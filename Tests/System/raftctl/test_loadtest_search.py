@@ -153,3 +153,13 @@ def test_a_step_with_errors_misses_the_objective():
 def test_the_search_ends_on_a_server_that_serves_almost_nothing():
     results = Server(0.5).search()
     assert len(results.steps) < 30 and results.json["sustained_per_second"] is None
+
+
+def test_a_step_that_falls_behind_lowers_the_rate_although_a_higher_one_kept_up_earlier(random):
+    for capacity in (random.uniform(1_000, 50_000) for _ in range(50)):
+        results = Server(capacity).search(steps=0)
+        while len(results.steps) < 30 and (rate := results.search.next_rate(500, 2_000_000)):
+            has_slowed = sum(step.backlog.grows for step in results.steps) >= 2
+            results.steps.append(Server(0.6 * capacity if has_slowed else capacity).step(rate))
+        behind = [step.offered for step in results.steps if step.backlog.grows]
+        assert len(behind) == len(set(behind)) and results.json["sustained_per_second"] <= 0.9 * min(behind)

@@ -49,9 +49,13 @@ class Search:
 
     @cached_property
     def overloaded(self) -> list[Step]:
-        """The steps that fell behind, above the highest rate at which the cluster kept up."""
-        kept_up = max((step.offered for step in self.steps if not step.backlog.grows), default=0)
-        return [step for step in self.steps if step.offered > kept_up and not self.is_inconclusive(step)]
+        """The steps that fell behind, unless the cluster later kept up with at least their rate."""
+        return [
+            step
+            for place, step in enumerate(self.steps)
+            if not self.is_inconclusive(step)
+            and all(each.backlog.grows for each in self.steps[place:] if each.offered >= step.offered)
+        ]
 
     @property
     def sustained(self) -> Step | None:
