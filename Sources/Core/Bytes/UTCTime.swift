@@ -44,7 +44,8 @@ public enum UTCTime {
         return "\(weekday), \(padded(day, 2)) \(months[Int(month) - 1]) \(padded(year, 4)) \(clock(seconds)) GMT"
     }
 
-    /// Parses RFC 3339, or a date alone, or a time without seconds. A time without a zone is in UTC.
+    /// Parses RFC 3339, or a date alone, or a time without seconds. A time without a zone is in UTC. An offset may
+    /// lack its colon.
     /// - Returns: milliseconds since 1970; `nil` for other text and earlier times.
     public static func milliseconds(_ text: String) -> UInt64? {
         var rest: ArraySlice<UInt8> = ArraySlice(text.utf8)
@@ -59,8 +60,10 @@ public enum UTCTime {
             rest.removeFirst(digits)
             return value < limit ? value : nil
         }
-        func minutes() -> Int64? {
-            guard let hour = number(2, below: 24), skip(":"), let minute = number(2, below: 60) else { return nil }
+        func minutes(needsColon: Bool = true) -> Int64? {
+            guard let hour = number(2, below: 24), skip(":") || !needsColon, let minute = number(2, below: 60) else {
+                return nil
+            }
             return hour * 60 + minute
         }
         guard let year = number(4, below: 10_000), skip("-"), let month = number(2, below: 13), skip("-"),
@@ -73,7 +76,7 @@ public enum UTCTime {
             var unit: Int64 = skip(".") ? 100 : -1
             while unit >= 0, let digit = number(1, below: 10) { (total, unit) = (total + digit * unit, unit / 10) }
             if let sign: Int64 = skip("+") ? -1 : skip("-") ? 1 : nil {
-                guard let offset = minutes() else { return nil }
+                guard let offset = minutes(needsColon: false) else { return nil }
                 total += sign * offset * 60_000
             } else if skip("Zz"), !rest.isEmpty {
                 return nil
