@@ -111,14 +111,16 @@ public final class HTTP2Session {
     }
 
     /// Checks the deadlines of the client. A connection of the service may be idle for ever, if its client answers pings.
-    func sweep(now: UInt64) {
+    /// - Parameter isCatchingUp: true if the client is reading queued output, which delays its window updates and its
+    ///   responses to pings.
+    func sweep(now: UInt64, isCatchingUp: Bool) {
         if now - lastSecond >= 1_000_000_000 {
             lastSecond = now
             if connection.secondPassed() { plan() }
         }
         if !holders.isEmpty { resetStalledStreams(now: now) }
-        sweepRequests(now: now)
-        if hasHeard { (lastHeard, hasHeard, isPinged) = (now, false, false) }
+        sweepRequests(now: now, isCatchingUp: isCatchingUp)
+        if hasHeard || isCatchingUp { (lastHeard, hasHeard, isPinged) = (now, false, false) }
         guard now - lastHeard >= options.timeouts.idleMilliseconds * 1_000_000 else { return }
         guard !isPinged else { return tcp.abort() }
         (lastHeard, isPinged) = (now, true)
@@ -126,7 +128,7 @@ public final class HTTP2Session {
         plan()
     }
 
-    private func sweepRequests(now: UInt64) {
+    private func sweepRequests(now: UInt64, isCatchingUp: Bool) {
         let isBlocked: Bool = tcp.isCongested || isReadAhead || !backlog.isEmpty
         if isBlocked || incompleteHead.id != connection.incompleteHead {
             incompleteHead = (connection.incompleteHead, now)
@@ -134,10 +136,10 @@ public final class HTTP2Session {
         if incompleteHead.id != nil, now - incompleteHead.since >= options.timeouts.headMilliseconds * 1_000_000 {
             return tcp.abort()
         }
-        for exchange in exchanges.values { exchange.sweep(now: now, isBlocked: isBlocked) }
+        for exchange in exchanges.values { exchange.sweep(now: now, isBlocked: isBlocked || isCatchingUp) }
         // Other connections may have made room for reading ahead.
         if load.unreadBytes > 0 { plan() }
-        if !exchanges.isEmpty { lastExchange = now }
+        if !exchanges.isEmpty || isCatchingUp { lastExchange = now }
         guard !hasServiceStreams, let last = lastExchange,
             now - min(now, last) >= options.timeouts.idleMilliseconds * 1_000_000
         else { return }

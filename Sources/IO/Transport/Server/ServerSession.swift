@@ -148,10 +148,12 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         }
         if isStallingOthers(now: now) { return tcp.abort() }
         let pendingBytes = tcp.pendingBytes
-        if pendingBytes == 0 && http2?.isHoarding != true || writtenBytes - pendingBytes > takenBytes {
-            stalledSince = now
-        }
-        takenBytes = writtenBytes - pendingBytes
+        // The kernel queues megabytes, so a slow client can read for minutes before the socket is writable again.
+        let mayHaveBacklog: Bool = pendingBytes > 0 || writtenBytes - takenBytes >= TransferMeter.largeBytes
+        let unsentBytes: Int = mayHaveBacklog ? tcp.unsentBytes : 0
+        let hasAdvanced: Bool = writtenBytes - unsentBytes > takenBytes
+        takenBytes = writtenBytes - unsentBytes
+        if pendingBytes == 0 && http2?.isHoarding != true || hasAdvanced { stalledSince = now }
         if now - stalledSince >= server.options.writeStallMilliseconds * 1_000_000 {
             guard tellStalled() else { return tcp.abort() }
             // The last words get a moment. A client that wakes up only then is gone, with what the kernel keeps for it.
@@ -161,7 +163,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
                     - min(server.options.lingerMilliseconds, server.options.writeStallMilliseconds)) * 1_000_000
         }
         switch stage {
-        case .open where http2 != nil: http2?.sweep(now: now)
+        case .open where http2 != nil: http2?.sweep(now: now, isCatchingUp: hasAdvanced && unsentBytes > 0)
         case .open where isReading:
             if case .rejected(let error) = connection.expire(now: now) { server.counters.count(error.status) }
             settle()
