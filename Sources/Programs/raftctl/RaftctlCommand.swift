@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import Console
+import Startup
 import StateMachine
 
 /// `raftctl`: the administration and benchmark tool.
@@ -67,6 +68,9 @@ extension RaftctlCommand {
         }
         do {
             var command = try parse(words)
+            for warning in RepeatedOptions.warnings(in: words.map(ByteArgument.text), of: type(of: command)) {
+                Console.complain("warning: \(warning)")
+            }
             try command.run()
         } catch {
             end(error, words: words)

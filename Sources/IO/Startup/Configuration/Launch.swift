@@ -42,7 +42,9 @@ extension Options {
         }
         do throws(StartFailure) {
             let given: [FlagName: String] = FlagName.allCases.reduce(into: [:]) { $0[$1] = flags.given($1) }
-            return try flags.launch(Settings(commandLine: given, surroundings))
+            var settings: Settings = try Settings(commandLine: given, surroundings)
+            settings.commandLineWarnings = RepeatedOptions.warnings(in: words, of: command)
+            return try flags.launch(settings)
         } catch {
             return .refuse(error)
         }

@@ -72,6 +72,7 @@ extension Options {
         sessionDBPath = data.path
         configurationPath = try settings.path(.config)
         literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self) + settings.unitWarnings
+        commandLineWarnings = settings.commandLineWarnings
         unknownVariables = settings.unknownVariables
 
         cluster = try ClusterOptions(settings, nodeID: nodeID)

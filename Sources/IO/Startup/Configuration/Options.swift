@@ -69,6 +69,7 @@ public struct Options: Sendable, Equatable {
 
     /// About values that are taken literally, though they look mistyped.
     let literalWarnings: [String]
+    let commandLineWarnings: [String]
     let unknownVariables: [UnknownVariable]
 
     /// The only option that can change while the node runs.
@@ -91,7 +92,8 @@ public struct Options: Sendable, Equatable {
             ("cluster", cluster?.listenAddress, security.clusterAuthority != nil, "--cluster-ca"),
         ]
         let raised = isStateSizeRaised ? ["--max-state-size is less than 1MiB; using 1MiB"] : []
-        return unknownVariables.map(\.description) + literalWarnings + raised
+        let ignored: [String] = commandLineWarnings + unknownVariables.map(\.description)
+        return ignored + literalWarnings + raised
             + ports.compactMap { port, address, hasTLS, flag in
                 guard let address, !address.isLoopback, !hasTLS else { return nil }
                 return

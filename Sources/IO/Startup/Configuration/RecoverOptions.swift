@@ -9,6 +9,8 @@ public struct RecoverOptions: Sendable, Equatable {
     let advertiseAddress: HostPort?
     /// False for a dry run, which only reports what would change.
     let isConfirmed: Bool
+    /// Warnings about the command line, one line each.
+    public let warnings: [String]
 
     /// - Throws: for an invalid value, or without `--force-single`.
     init(_ settings: Settings, _ flags: RecoverFlags) throws(StartFailure) {
@@ -16,6 +18,7 @@ public struct RecoverOptions: Sendable, Equatable {
         sessionDBPath = try settings.dataPath(nodeID: nodeID, isMember: true).path
         advertiseAddress = try settings.address(.advertiseAddress)
         isConfirmed = flags.yes
+        warnings = settings.commandLineWarnings
         guard flags.forceSingle else {
             throw StartFailure(
                 "recover needs --force-single: it creates a single-node cluster from this node's data after the majority is permanently lost",

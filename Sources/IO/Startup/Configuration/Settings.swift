@@ -7,6 +7,8 @@ import Reactor
 /// The value of each flag. The command line takes precedence over the environment, and that over the file.
 struct Settings {
     let surroundings: Surroundings
+    /// See ``RepeatedOptions``.
+    var commandLineWarnings: [String] = []
     private var values: [FlagName: Setting] = [:]
 
     /// An empty variable counts as absent.

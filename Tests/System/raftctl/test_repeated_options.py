@@ -1,0 +1,79 @@
+"""An option that takes one value and gets several keeps the last, with a warning."""
+
+import json
+import re
+import subprocess
+
+import pytest
+from testbed.support.commands import output_of, run
+
+
+def warned(output):
+    return re.findall(r"(-[-a-z ]+) is given \d+ times, but only its last value is used", output)
+
+
+@pytest.mark.parametrize(
+    ("line", "names"),
+    [
+        ("list --limit 1 --limit=2 --timeout 50 --timeout 60", ["--limit", "--timeout"]),
+        ("--timeout 50 key list --timeout 60", ["--timeout"]),
+        ("token list -otable --output json", ["--output or -o"]),
+        ("list --start-after \u00e9 --start-after e\u0301", ["--start-after"]),
+        ("list -ojson -o json -o=json --output=json", []),
+        ("list --keys-only a --keys-only", []),
+        ("lock a --ttl 60 -- true --ttl 1 --ttl 2", []),
+    ],
+)
+def test_raftctl_warns_on_standard_error(programs, node, line, names):
+    endpoints = ["--endpoints", node.url, "--endpoints", f"{node.url}/"]
+    done = subprocess.run([programs.raftctl, *endpoints, *line.split()], capture_output=True, text=True, timeout=90)
+    assert (done.returncode, warned(done.stderr), warned(done.stdout)) == (0, names, []), done.stderr
+
+
+def test_a_node_logs_a_second_configuration_file(started_node, tmp_path):
+    (tmp_path / "last.json").write_text("{}")
+    node = started_node("--config=missing.json", f"--config={tmp_path}/last.json")
+    node.stop()
+    assert warned(node.log.read_text()) == ["--config"]
+
+
+def test_the_check_reports_exactly_the_flags_that_lose_a_value(programs, tmp_path, random):
+    values = {
+        "--node-id": ["a", "b"],
+        "--log-level": ["info", "debug"],
+        "--max-value-size": ["1KiB", "2KiB"],
+        "--allowed-hosts": ["a", "b"],
+    }
+    for _ in range(5):
+        given = [(name, random.choice(values[name])) for name in random.choices(list(values), k=7)]
+        words = [word for pair in given for word in random.choice([pair, ["=".join(pair)]])]
+        output = output_of(programs.raftd, "--check-config", "--data-dir", tmp_path, *words)
+        lost = {name for name, value in given if value != dict(given)[name]} - {"--allowed-hosts"}
+        assert sorted(warned(output)) == sorted(lost), words
+
+
+@pytest.mark.parametrize("command", [["--check-config"], ["recover", "--force-single"]])
+def test_an_alias_is_the_same_flag(programs, tmp_path, command):
+    words = ["--session-db-path", tmp_path / "first", "--data-dir", tmp_path / "last"]
+    output = run(programs.raftd, *command, *words).output
+    assert warned(output) == ["--data-dir or --session-db-path"] and f"{tmp_path}/last" in output
+
+
+def test_repo_is_an_alias_of_from(programs, tmp_path):
+    output = run(programs.raftctl, "export", "--from=first", "--repo=last", "out", cwd=tmp_path).output
+    assert warned(output) == ["--from or --repo"], output
+
+
+def aliases(command):
+    for argument in command.get("arguments", []):
+        if argument["kind"] == "option" and not argument["isRepeating"] and len(argument["names"]) > 1:
+            yield " ".join(sorted(name["name"] for name in argument["names"]))
+    for subcommand in command.get("subcommands", []):
+        yield from aliases(subcommand)
+
+
+def test_every_alias_is_known(programs):
+    found = set()
+    for words in [programs.raftd], [programs.raftd, "recover"], [programs.raftctl]:
+        found.update(aliases(json.loads(output_of(*words, "--experimental-dump-help"))["command"]))
+    assert found == {"data-dir session-db-path", "from repo", "o output"}, "update RepeatedOptions.aliases"
