@@ -75,7 +75,7 @@ enum ErrorCodes {
         invalid_range | 416 | `Range` lies outside the heap's contents | Take the size from `Content-Range`
         invalid_request | 400 | An upload has an unsupported header, or a membership change is invalid | Follow the \
         message
-        invalid_rule | 400 | A rule of a token is malformed | Write rules like `kv/app/*`
+        invalid_rule | 400 | A rule of a token is malformed, or it has too many | Write rules like `kv/app/*`
         invalid_tags | 400 | The tags are not an object of strings, or exceed a limit | Fix the tags
         invalid_txn | 400 | The transaction is malformed | Fix the part that the message names
         lease_held | 409 | Another owner holds the lease. The body describes it | Retry later, or pass `wait`

@@ -6,7 +6,7 @@ public import StateMachine
 extension AccessRules {
     private static let metrics = "metrics"
 
-    /// - Throws: 400 that names the wrong element.
+    /// - Throws: 400 that names the wrong element, or for too many.
     public init(read: [String], write: [String], isAdministrator: Bool) throws(APIError) {
         self = .nothing
         self.isAdministrator = isAdministrator
@@ -14,6 +14,13 @@ extension AccessRules {
             if text == AccessRules.metrics { readsMetrics = true } else { self.read += try Scope.scopes(text) }
         }
         for text in write { self.write += try Scope.scopes(text) }
+        let count: Int = self.read.count + self.write.count
+        guard count <= Self.maximumScopes else {
+            throw .badRequest(
+                "invalid_rule",
+                "a token may have at most \(Self.maximumScopes) rules, not \(count) (`*` counts as \(Resource.allCases.count)): combine names under a prefix, such as kv/app/*"
+            )
+        }
     }
 
     /// The elements of `--read`.
