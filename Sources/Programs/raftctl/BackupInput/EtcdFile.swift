@@ -52,7 +52,9 @@ struct EtcdFile {
         let names: [String] = try PrivateFolder.names(in: folder).filter { $0.hasSuffix(".wal") }.sorted()
         let first: Int? = names.lastIndex { UInt64($0.dropLast(4).suffix(16), radix: 16) ?? .max <= index }
         var log: WriteAheadLog = WriteAheadLog(after: index)
-        for name in names.dropFirst(first ?? 0) { log.add(file: try StandardIO.read(file: "\(folder)/\(name)")) }
+        for name in names.dropFirst(first ?? 0) {
+            log.add(file: try StandardIO.read(file: "\(folder)/\(name)", limit: .max))
+        }
         return log
     }
 

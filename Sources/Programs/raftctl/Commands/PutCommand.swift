@@ -32,7 +32,9 @@ struct PutCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let bytes =
-            if let value, value.bytes != Array("-".utf8) { value.bytes } else { try StandardIO.readInput() }
+            if let value, value.bytes != Array("-".utf8) { value.bytes } else {
+                try StandardIO.readInput(limit: StandardIO.maximumValueSize)
+            }
         let condition = create ? [HTTPHeader("If-None-Match", "*")] : []
         let target: String = APIPath.key(key) + (ttl.map { "?ttl=\($0.seconds)" } ?? "")
         let request = HTTPClientRequest(.put, target, headers: write.headers + condition, body: bytes)

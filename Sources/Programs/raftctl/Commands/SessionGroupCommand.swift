@@ -68,8 +68,7 @@ struct SessionWriteCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
-        let body: [UInt8] =
-            if let file, file != "-" { try StandardIO.read(file: file) } else { try StandardIO.readInput() }
+        let body: [UInt8] = try StandardIO.readRequest(file: file)
         let request: HTTPClientRequest = .json(.post, APIPath.session(session), body, headers: write.headers)
         let document: JSONObject = try client.send(request, effect: .once).document()
         guard cluster.output == .table else { return Console.say(JSONValue.object(document).text) }

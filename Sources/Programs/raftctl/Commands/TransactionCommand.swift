@@ -20,8 +20,7 @@ struct TransactionCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
-        let body =
-            if let file, file != "-" { try StandardIO.read(file: file) } else { try StandardIO.readInput() }
+        let body = try StandardIO.readRequest(file: file)
         // Releases before 0.5 accept plain UTF-8 only.
         let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(body) }
             .mapError { ToolFailure("cannot read the transaction: \($0)") }.get()

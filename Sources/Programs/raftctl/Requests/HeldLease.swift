@@ -33,7 +33,7 @@ final class HeldLease {
     /// - Parameter wait: the seconds after which to give up; nil for never.
     /// - Throws: exit 3 if somebody else held it to the end.
     func acquire(owner: String, wait: Int?) throws(ToolFailure) {
-        let deadline = wait.map { Moment.now + UInt64($0) * 1_000_000_000 } ?? .max
+        let deadline: UInt64 = wait.map { Moment.after(seconds: UInt64($0)) } ?? .max
         // One for all attempts, so that a grant whose answer was lost is found again.
         let key = IdempotencyHeader.make(nil)
         var hasTold = false

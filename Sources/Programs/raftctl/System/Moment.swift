@@ -9,6 +9,12 @@ enum Moment {
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 
+    /// A deadline; `UInt64.max` if it is beyond the clock's range.
+    static func after(seconds: UInt64) -> UInt64 {
+        let start: UInt64 = now
+        return seconds <= (UInt64.max - start) / 1_000_000_000 ? start + seconds * 1_000_000_000 : .max
+    }
+
     /// The time of day, in Unix milliseconds.
     static var unixMilliseconds: UInt64 {
         var time = timespec()

@@ -1,10 +1,19 @@
 import Bytes
 import Console
 import Glibc
+import HTTP
+import Raft
 import Synchronization
 
 /// Reads stdin and files, and writes values and progress.
 enum StandardIO {
+    /// The size limit of a value, in bytes: the highest `--max-value-size`.
+    static let maximumValueSize: Int = PeerCodec.maximumFrameSize / 2
+    /// The size limit of a request in JSON. The largest is a transaction of twice a value's size, saved as UTF-16.
+    static let maximumRequestSize: Int = 4 * maximumValueSize + (1 << 20)
+    /// The size limit of a file with certificates, a token or settings.
+    static let maximumSettingsSize: Int = 16 << 20
+
     /// Writes bytes unchanged; on a terminal a line end is added if it is missing.
     static func emit(_ bytes: [UInt8]) {
         let needsEnd = isatty(STDOUT_FILENO) == 1 && bytes.last != UInt8(ascii: "\n")
@@ -12,16 +21,24 @@ enum StandardIO {
     }
 
     /// Reads all of stdin.
-    static func readInput() throws(ToolFailure) -> [UInt8] {
-        try readAll(STDIN_FILENO, name: "standard input")
+    /// - Throws: as soon as it exceeds `limit` bytes.
+    static func readInput(limit: Int) throws(ToolFailure) -> [UInt8] {
+        try readAll(STDIN_FILENO, name: "standard input", limit: limit)
+    }
+
+    /// Reads the body of a request from a file, or from stdin if `path` is nil or `-`.
+    static func readRequest(file path: String?) throws(ToolFailure) -> [UInt8] {
+        guard let path, path != "-" else { return try readInput(limit: maximumRequestSize) }
+        return try read(file: path, limit: maximumRequestSize)
     }
 
     /// Reads a file.
-    static func read(file path: String) throws(ToolFailure) -> [UInt8] {
+    /// - Throws: as soon as it exceeds `limit` bytes.
+    static func read(file path: String, limit: Int = maximumSettingsSize) throws(ToolFailure) -> [UInt8] {
         let descriptor = open(resolved(path), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw ToolFailure("cannot open \(path): \(String(cString: strerror(errno)))") }
         defer { close(descriptor) }
-        return try readAll(descriptor, name: path)
+        return try readAll(descriptor, name: path, limit: limit)
     }
 
     static func readPEM(file path: String) throws(ToolFailure) -> [UInt8] {
@@ -72,7 +89,7 @@ enum StandardIO {
             throw ToolFailure(
                 "other users can read the token in \(path): run chmod 600 \(path), or set RAFTCTL_TOKEN instead")
         }
-        let bytes = try readAll(descriptor, name: path)
+        let bytes = try readAll(descriptor, name: path, limit: maximumSettingsSize)
         return bytes.isEmpty && !isRegular ? nil : bytes
     }
 
@@ -84,22 +101,20 @@ enum StandardIO {
 
     static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-    private static func readAll(_ descriptor: Int32, name: String) throws(ToolFailure) -> [UInt8] {
+    private static func readAll(_ descriptor: Int32, name: String, limit: Int) throws(ToolFailure) -> [UInt8] {
         var bytes: [UInt8] = []
-        try readPieces(descriptor, name: name) { bytes += $0 }
-        return bytes
-    }
-
-    private static func readPieces(
-        _ descriptor: Int32, name: String, _ body: ([UInt8]) throws(ToolFailure) -> Void
-    ) throws(ToolFailure) {
         var slice = [UInt8](repeating: 0, count: 1 << 16)
         while true {
             let count = slice.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw ToolFailure("cannot read \(name): \(String(cString: strerror(errno)))") }
-            if count == 0 { return }
-            try body(Array(slice[..<count]))
+            if count == 0 { return bytes }
+            guard count <= limit - bytes.count else {
+                throw ToolFailure(
+                    "\(name) is too large: the limit is \(ByteSize.text(UInt64(limit))); check that it is the intended input"
+                )
+            }
+            bytes += slice[..<count]
         }
     }
 
