@@ -64,7 +64,8 @@ class Raftctl:
 
     def command(self, words):
         """A backup gets a long timeout: on a busy machine it would otherwise proceed without its hold."""
-        patience = ["--timeout", "60"] if words[0] == "backup" and "--timeout" not in words else []
+        has_timeout = any(str(word).startswith("--timeout") for word in words)
+        patience = ["--timeout", "60"] if words[0] == "backup" and not has_timeout else []
         return [self.binary, *map(str, words), *patience]
 
     def __call__(self, *words, status=0, stdin=b"", **variables):
