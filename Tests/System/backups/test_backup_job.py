@@ -55,3 +55,13 @@ def test_an_invalid_setting_is_named(job, tmp_path):
     (tmp_path / "raftd.json").write_text('{"http-port": "eighty"}')
     status, output = run("bash", job)
     assert status == 78 and "http-port eighty is not a port" in output
+
+
+@pytest.mark.parametrize(("value", "prunes"), [("True", True), ("TRUE", True), ("False", False), ("FALSE", False)])
+def test_a_switch_may_have_any_letter_case(job, tmp_path, monkeypatch, value, prunes):
+    (tmp_path / "raftctl").write_text('#!/bin/sh\necho "$@"')
+    (tmp_path / "raftctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    with (tmp_path / "backup.env").open("a") as settings:
+        settings.write(f"\nBACKUP_PRUNE={value}")
+    assert ("--keep-last" in output_of("bash", job)) == prunes
