@@ -3,7 +3,7 @@
 /** @typedef {[accepted: string, test: (value: any) => boolean]} Type */
 
 const tagOf = (/** @type {unknown} */ value) => Object.prototype.toString.call(value).slice(8, -1);
-const isObject = (/** @type {unknown} */ value) => tagOf(value) === "Object";
+export const isObject = (/** @type {unknown} */ value) => tagOf(value) === "Object";
 const serialized = (/** @type {any} */ value) => typeof value?.toJSON === "function" ? value.toJSON() : value;
 const isText = (/** @type {unknown} */ value) => typeof serialized(value) === "string";
 const isNumber = (/** @type {unknown} */ value) => typeof value === "number" && !Number.isNaN(value);
@@ -91,7 +91,7 @@ export const OPERATIONS = list(
   "an array of { put: key, value }, { delete: key } or { get: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : "get" in each ? each.get : each.delete),
 );
-const KEY_WRITES = list(
+export const KEY_WRITES = list(
   "an array of { put: key, value } or { delete: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : each.delete) && !("get" in each),
 );
@@ -115,7 +115,7 @@ export const MESSAGE = ["a plain object", (value) => isObject(serialized(value))
  * The type of every option. A null guard is rejected, because ignoring it would make the write unconditional.
  * @type {Record<string, Type>}
  */
-const OPTIONS = {
+export const OPTIONS = {
   signal: nullable(SIGNAL),
   releaseOn: nullable(SIGNAL),
   lease: [
@@ -123,7 +123,6 @@ const OPTIONS = {
     (value) => typeof value === "string" || typeof value?._guard === "function",
   ],
   endsWith: ["a Lease or its `claim`", (value) => typeof (value?.claim ?? value) === "string"],
-  expectedRevision: INDEX,
   idempotencyKey: OPTIONAL_PREFIX,
   ttl: nullable(SECONDS),
   wait: nullable([SECONDS[0], (value) => typeof value === "boolean" || SECONDS[1](value)]),
@@ -197,34 +196,6 @@ export function check(name, value, [accepted, test]) {
 }
 
 /**
- * Checks `signal` and the named options. Others are ignored, so that calls can share one object.
- * @param {any} options @param {...string} names
- */
-export function checkOptions(options, ...names) {
-  // A falsy value comes from `ttl && { ttl }`.
-  if (!options && options !== null) return;
-  const isSignal = typeof options?.addEventListener === "function" && "aborted" in options;
-  if (isSignal || options?._guard) {
-    throw new TypeError(`options must be an object: pass { ${isSignal ? "signal" : "lease"} } instead of its value`);
-  }
-  if (typeof options !== "object" || !options || Symbol.iterator in options || options instanceof Promise) {
-    const known = [...names, "signal"].join(", ");
-    throw new TypeError(`options must be an object such as { ${known} }, but got ${typeName(options)}`);
-  }
-  for (const name of ["signal", ...names]) {
-    if (options[name] !== undefined) check(`the option ${name}`, options[name], OPTIONS[name]);
-  }
-}
-
-/**
- * Checks the options of every write, and the named ones.
- * @param {any} options @param {...string} names
- */
-export function checkWriteOptions(options, ...names) {
-  checkOptions(options, ...names, "lease", "idempotencyKey");
-}
-
-/**
  * The revision that a write to a log requires.
  * @param {import("./session.js").Guard & { ifExists?: boolean }} options
  */
@@ -236,17 +207,7 @@ export function guardOf(options) {
 }
 
 /**
- * Checks the options of every write to a log, and the named ones.
- * @param {any} options @param {...string} names
- */
-export function checkChanges(options, ...names) {
-  checkWriteOptions(options, ...names, "ttl");
-  rejectOptions(options, "guard it with ifRevision", "expectedRevision", "expectedIndex", "expectedHead");
-  if (options.keys !== undefined) check("the option keys", options.keys, KEY_WRITES);
-}
-
-/**
- * Throws a TypeError for guards that a call does not support. Ignoring them would make the write unconditional.
+ * Throws a TypeError for options that a call does not support, where a warning would not be enough.
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options, advice, ...names) {

@@ -1,10 +1,11 @@
 // A SessionStore for the Claude Agent SDK. The SDK's types are declared here, so the package does not depend on it.
 
-import { check, checkOptions, checkWriteOptions, TEXT } from "./arguments.js";
+import { check, TEXT } from "./arguments.js";
 import { Renewals } from "./claude-renewals.js";
 import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
 import { UserData } from "./claude-user.js";
 import { LeaseLost, NotFound } from "./errors.js";
+import { checkOptions, takeNoOptions } from "./options.js";
 import { forwardAbort, sleep } from "./time.js";
 import { percentEncoded } from "./wire.js";
 
@@ -41,9 +42,8 @@ export class RaftdSessionStore {
   /** @param {Client} client @param {StoreOptions} options */
   constructor(client, options = {}) {
     check("client", client, ["a Client", (value) => typeof value?.session === "function"]);
-    checkWriteOptions(options, "ttl", "foldSessionSummary");
+    options = checkOptions("new RaftdSessionStore", options);
     const { prefix = "claude/" } = options;
-    check("the option prefix", prefix, TEXT);
     this.#client = client;
     this.#options = { ...options, prefix };
     if (options.foldSessionSummary) this.listSessionSummaries = (projectKey) => this.#summaries(projectKey);
@@ -122,7 +122,7 @@ export class RaftdSessionStore {
    * @returns {Promise<ExclusiveSessionStore>}
    */
   async exclusive({ projectKey, sessionId }, options = {}) {
-    checkOptions(options);
+    checkOptions("RaftdSessionStore.exclusive", options);
     if (this.#options.lease) throw new TypeError("this store already has a lease: call exclusive on one without it");
     const { wait = Infinity, leaseTtl, owner, signal, releaseOn } = options;
     const name = nameOf(this.#options.prefix, { projectKey, sessionId });
@@ -241,6 +241,12 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     await this.#renewals.finish();
   }
 }
+
+takeNoOptions(RaftdSessionStore, ["load", "listSessions", "listSubkeys", "user", "replies"]);
+takeNoOptions(RaftdSessionStore, ["append"], { isWrite: true });
+takeNoOptions(RaftdSessionStore, ["delete"], { isWrite: true, neverCreates: true });
+takeNoOptions(ExclusiveSessionStore, ["append"], { isWrite: true });
+takeNoOptions(ExclusiveSessionStore, ["release"], { isWrite: true, neverCreates: true, changesNoData: true });
 
 /** @param {string} prefix @param {SessionKey} key */
 function nameOf(prefix, { projectKey, sessionId, subpath }) {

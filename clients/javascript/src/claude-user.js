@@ -1,13 +1,14 @@
 // All that the store for the Claude Agent SDK holds for one user, who is a project key.
 
-import { check, checkOptions, TEXT } from "./arguments.js";
+import { check, TEXT } from "./arguments.js";
 import { titleOf } from "./claude-transcript.js";
+import { checkOptions } from "./options.js";
 import { percentEncoded } from "./wire.js";
 
 /** @typedef {{ sessionId: string, title: string | null, changedAt: Date | null }} ConversationInfo */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 
-/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes take no lease. */
+/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes do not use the store's lease. */
 export class UserData {
   #client;
   #prefix;
@@ -36,7 +37,7 @@ export class UserData {
    * @returns {Promise<{ conversations: ConversationInfo[], next: string | null }>}
    */
   async conversations(options = {}) {
-    checkOptions(options, "limit", "after");
+    checkOptions("UserData.conversations", options);
     const { limit = 50, signal } = options;
     /** @type {ConversationInfo[]} */
     const conversations = [];
@@ -60,7 +61,7 @@ export class UserData {
    * @returns {Promise<{ matches: import("./search.js").Match[], next: string | null }>}
    */
   async search(text, options = {}) {
-    checkOptions(options, "limit", "after", "match");
+    checkOptions("UserData.search", options);
     const { limit = 50 } = options;
     /** @type {import("./search.js").Match[]} */
     const matches = [];
@@ -78,23 +79,23 @@ export class UserData {
 
   /**
    * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
-   * @param {string} sessionId @param {string} title @param {CallOptions} options
+   * @param {string} sessionId @param {string} title @param {import("./session.js").RetriedOptions} options
    */
   async setTitle(sessionId, title, options = {}) {
     check("title", title, TEXT);
     await this.#client.session(this.#nameOf(sessionId)).write({
       set: { title },
       ifExists: true,
-      signal: options.signal,
+      ...checkOptions("UserData.setTitle", options),
     });
   }
 
   /**
    * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
-   * @param {CallOptions} options
+   * @param {import("./session.js").RetriedOptions} options
    */
   async delete(options = {}) {
-    await this.#client.deleteSessions(this.#prefix, { signal: options.signal });
+    await this.#client.deleteSessions(this.#prefix, checkOptions("UserData.delete", options));
   }
 
   /**

@@ -1,20 +1,11 @@
 // What can be asked of a cluster.
 
-import {
-  allowAsCallbacks,
-  check,
-  checkOptions,
-  checkWriteOptions,
-  CONDITIONS,
-  OPERATIONS,
-  OPTIONAL_PREFIX,
-  PREFIX,
-  TAG_FILTER,
-} from "./arguments.js";
+import { allowAsCallbacks, check, CONDITIONS, OPERATIONS, OPTIONAL_PREFIX, PREFIX, TAG_FILTER } from "./arguments.js";
 import { hasAttachmentName, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
+import { checkCondition, checkOperation, checkOptions, reportUnread, takeNoOptions } from "./options.js";
 import { purge } from "./purge.js";
 import { Replies } from "./reply.js";
 import { pointerLogOf } from "./reply-log.js";
@@ -23,14 +14,14 @@ import { Session } from "./session.js";
 import { infoOf } from "./summary.js";
 import { warnOfMissedThreads } from "./thread-logs.js";
 import { Transport } from "./transport.js";
-import { copyOf, ifRevision, keyValueOf, operationOf, segment, valueMembers } from "./wire.js";
+import { comparisonsOf, copyOf, ifRevision, keyValueOf, operationOf, segment } from "./wire.js";
 
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./wire.js").KeyValue} KeyValue */
 /** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Compare-and-swap; 0: must not exist. */
+/** @typedef {WriteOptions & import("./session.js").Guard} ConditionalOptions Compare-and-swap. */
 /** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
@@ -48,6 +39,7 @@ export class Client {
     const last = nodes.at(-1);
     const hasOptions = typeof last === "object" && last !== null && !(last instanceof URL) && !ArrayBuffer.isView(last);
     if (last instanceof Promise) throw new TypeError("an address or the options are a Promise: is an `await` missing?");
+    if (hasOptions) reportUnread("new Client", last, { names: ["token", "authority", "timeout"] });
     this.#transport = hasOptions ? new Transport(nodes.slice(0, -1), last) : new Transport(nodes, {});
   }
 
@@ -56,7 +48,7 @@ export class Client {
    * @param {string} key @param {CallOptions} [options]
    */
   async get(key, options) {
-    checkOptions(options);
+    checkOptions("Client.get", options);
     const request = keyRequest("GET", key, "bytes");
     const answer = await this.#transport.find({ ...request, about: { kind: "key", name: key } }, options);
     return answer && keyValueOf({ key, value: answer.bytes, revision: answer.revision });
@@ -67,8 +59,8 @@ export class Client {
    * @returns {Promise<Integer>} The revision.
    */
   async put(key, value, options = {}) {
-    checkWriteOptions(options, "expectedRevision", "ttl", "endsWith");
-    const request = { ...keyRequest("PUT", key, ["revision"], options.expectedRevision), query: lifetime(options) };
+    options = checkOptions("Client.put", options);
+    const request = { ...keyRequest("PUT", key, ["revision"], options.ifRevision), query: lifetime(options) };
     return (await this.#transport.write({ ...request, body: copyOf(value) }, options)).json.revision;
   }
 
@@ -77,8 +69,8 @@ export class Client {
    * @param {string} key @param {ConditionalOptions} [options]
    */
   async delete(key, options) {
-    checkWriteOptions(options, "expectedRevision");
-    const request = keyRequest("DELETE", key, ["deleted", "revision"], options?.expectedRevision);
+    options = checkOptions("Client.delete", options);
+    const request = keyRequest("DELETE", key, ["deleted", "revision"], options.ifRevision);
     return Boolean((await this.#transport.write(request, options)).json.deleted);
   }
 
@@ -86,14 +78,14 @@ export class Client {
    * Deletes all keys with this prefix and returns their number. After a failure, some may remain.
    * @param {string} prefix @param {WriteOptions} options
    */
-  deletePrefix(prefix, options = {}) {
-    return warnOfMissedThreads(this, prefix, options, () => this.#deleteAll("kv", "delete", prefix, options));
+  async deletePrefix(prefix, options = {}) {
+    options = checkOptions("Client.deletePrefix", options);
+    return await warnOfMissedThreads(this, prefix, options, () => this.#deleteAll("kv", "delete", prefix, options));
   }
 
   /** @param {string} kind @param {string} verb @param {string} prefix @param {WriteOptions} options */
   async #deleteAll(kind, verb, prefix, options) {
     check("prefix", prefix, PREFIX);
-    checkWriteOptions(options);
     const expects = ["deleted", "revision", "next"];
     const request = {
       subject: `${verb} ${prefix}*`,
@@ -115,7 +107,7 @@ export class Client {
    * @param {CallOptions & { limitPerPage?: number }} [options]
    */
   list(prefix = "", options) {
-    checkOptions(options, "limitPerPage");
+    checkOptions("Client.list", options);
     const request = listRequest("kv", "entries", prefix, { limit: options?.limitPerPage ?? 100 });
     return this.#transport.items(request, (page) => Array.from(page.entries, keyValueOf), options);
   }
@@ -130,8 +122,10 @@ export class Client {
   async transaction(conditions, operations, options = {}) {
     check("conditions", conditions, CONDITIONS);
     check("operations", operations, OPERATIONS);
-    checkWriteOptions(options, "otherwise", "ttl", "endsWith");
-    const compare = conditions.map((each) => "value" in each ? { key: each.key, ...valueMembers(each.value) } : each);
+    checkOptions("Client.transaction", options);
+    conditions.forEach(checkCondition);
+    [...operations, ...options.otherwise ?? []].forEach(checkOperation);
+    const compare = conditions.flatMap(comparisonsOf);
     const json = { compare, then: operations.map(operationOf), else: (options.otherwise ?? []).map(operationOf) };
     const expects = ["results", "succeeded", "revision"];
     const request = {
@@ -157,7 +151,7 @@ export class Client {
    */
   watch(prefix = "", options = {}) {
     check("prefix", prefix, OPTIONAL_PREFIX);
-    checkOptions(options, "fromRevision", "after");
+    checkOptions("Client.watch", options);
     return new Feed(this.#transport, { prefix }, options);
   }
 
@@ -169,7 +163,7 @@ export class Client {
    *   heaps?: string, expand?: boolean }} options
    */
   feed(options = {}) {
-    checkOptions(options, "keys", "sessions", "session", "heaps", "fromRevision", "after", "expand");
+    checkOptions("Client.feed", options);
     let { keys, sessions, session, heaps } = options;
     if ((keys ?? sessions ?? session ?? heaps) === undefined) keys = sessions = heaps = "";
     return new Feed(this.#transport, { prefix: keys, sessions, session, heaps }, options);
@@ -198,7 +192,7 @@ export class Client {
    * @param {CallOptions} [options]
    */
   holders(prefix = "", options) {
-    checkOptions(options);
+    checkOptions("Client.holders", options);
     const request = listRequest("leases", "leases", prefix);
     return this.#transport.items(request, (page) => Array.from(page.leases, holderOf), options);
   }
@@ -213,7 +207,7 @@ export class Client {
    * @param {CallOptions & SessionOrder} [options] @returns {AsyncGenerator<string, void>}
    */
   sessions(prefix = "", options) {
-    checkOptions(options, "order");
+    checkOptions("Client.sessions", options);
     const request = listRequest("sessions", "sessions", prefix, { order: options?.order });
     return visibleLogs(this.#transport, request, ({ name }) => name, options);
   }
@@ -223,7 +217,7 @@ export class Client {
    * @param {CallOptions & SessionOrder & { state?: boolean }} [options]
    */
   sessionDetails(prefix = "", options) {
-    checkOptions(options, "order", "state");
+    checkOptions("Client.sessionDetails", options);
     const query = { detail: true, order: options?.order, state: options?.state || undefined };
     const request = listRequest("sessions", "sessions", prefix, query);
     return visibleLogs(this.#transport, request, detailsOf, options);
@@ -237,7 +231,7 @@ export class Client {
    * @returns {AsyncGenerator<import("./search.js").Match, void>}
    */
   searchSessions(text, prefix = "", options) {
-    checkOptions(options, "match");
+    checkOptions("Client.searchSessions", options);
     return this.#transport.items(searchRequest(text, prefix, options?.match), matchesOf, options);
   }
 
@@ -288,8 +282,9 @@ export class Client {
    * Deletes all sessions with this prefix and returns their number. After a failure, some may remain.
    * @param {string} prefix @param {WriteOptions} options
    */
-  deleteSessions(prefix, options = {}) {
-    return this.#deleteAll("sessions", "delete sessions", prefix, options);
+  async deleteSessions(prefix, options = {}) {
+    options = checkOptions("Client.deleteSessions", options);
+    return await this.#deleteAll("sessions", "delete sessions", prefix, options);
   }
 
   /** @param {string} name */
@@ -303,7 +298,7 @@ export class Client {
    * @returns {AsyncGenerator<import("./heap.js").HeapInfo & { tags: Record<string, string> }, void>}
    */
   heaps(prefix = "", options) {
-    checkOptions(options);
+    checkOptions("Client.heaps", options);
     const request = listRequest("heaps", "results", prefix, { contents: true });
     return this.#transport.items(request, (page) => page.results, options);
   }
@@ -315,7 +310,7 @@ export class Client {
    */
   taggedHeaps(tags = {}, options = {}) {
     check("tags", tags, TAG_FILTER);
-    checkOptions(options, "prefix");
+    checkOptions("Client.taggedHeaps", options);
     const tag = Object.entries(tags).map((pair) => pair.join("="));
     const request = listRequest("heaps", "results", options.prefix ?? "", { tag });
     return this.#transport.items(request, (page) => page.results, options);
@@ -331,6 +326,7 @@ export class Client {
   }
 }
 
+takeNoOptions(Client, ["session", "heap"]);
 allowAsCallbacks(
   Client,
   "get",
@@ -348,7 +344,7 @@ allowAsCallbacks(
 
 /**
  * @param {string} method @param {string} key @param {import("./responses.js").Expectation} expects
- * @param {Integer} [revision]
+ * @param {Integer | "*"} [revision]
  */
 function keyRequest(method, key, expects, revision) {
   const path = `/v1/kv/${segment(key)}`;

@@ -4,6 +4,7 @@ import { expand, resumption } from "./batches.js";
 import { entryOf } from "./entries.js";
 import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
+import { takeNoOptions } from "./options.js";
 import { forwardAbort, sleep } from "./time.js";
 import { keyOf, keyValueOf } from "./wire.js";
 
@@ -169,3 +170,5 @@ export class Feed {
     return (await this.#transport.call({ ...this.#request, headers }, { signal: this.#stop.signal })).stream;
   }
 }
+
+takeNoOptions(Feed, ["start", "close"]);

@@ -1,10 +1,11 @@
 // The entries of one session log as they are written: the server-sent events of `/v1/sessions/NAME/stream`.
 
-import { check, checkOptions } from "./arguments.js";
+import { check } from "./arguments.js";
 import { entryOf } from "./entries.js";
 import { NotFound, WriterLost } from "./errors.js";
 import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
+import { checkOptions } from "./options.js";
 import { refusal, stopped } from "./refusals.js";
 import { Deadline, sleep } from "./time.js";
 import { segment } from "./wire.js";
@@ -49,7 +50,7 @@ export class Follower {
 
   /** @param {import("./transport.js").Transport} transport @param {string} name @param {FollowOptions} options */
   constructor(transport, name, options) {
-    checkOptions(options, "wait");
+    checkOptions("Session.follow", options);
     this.#transport = transport;
     this.#request = {
       subject: `follow session ${name}`,

@@ -1,7 +1,8 @@
 // The contents and the tags of heaps.
 
-import { allowAsCallbacks, check, checkOptions, checkWriteOptions, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
+import { allowAsCallbacks, check, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
 import { RaftdError, Unavailable } from "./errors.js";
+import { checkOptions } from "./options.js";
 import { hasNodeModules, nodeModule, streamOf } from "./runtime.js";
 import { forwardAbort } from "./time.js";
 import { MOST_BROKEN_TRANSFERS } from "./transport.js";
@@ -41,15 +42,15 @@ export class Heap {
    * @returns {Promise<Contents>}
    */
   async write(source, options = {}) {
-    checkWriteOptions(options, "type", "expectedRevision");
-    const { type, expectedRevision, lease, idempotencyKey, signal } = options;
+    options = checkOptions("Heap.write", options);
+    const { type, lease, idempotencyKey, signal } = options;
     const request = this.#request("write", "PUT", ["size"]);
     const upload = new Upload(source);
     try {
       await upload.prepare(signal);
       const { size = Infinity, wait } = upload;
       const headers = {
-        ...ifRevision(expectedRevision),
+        ...ifRevision(options.ifRevision),
         ...size < Infinity && { "Content-Length": String(size) },
         "Content-Type": type || (source instanceof Blob && source.type) || "application/octet-stream",
       };
@@ -73,9 +74,9 @@ export class Heap {
    */
   async compose(parts, options) {
     check("parts", parts, NAMES);
-    checkWriteOptions(options, "expectedRevision");
+    options = checkOptions("Heap.compose", options);
     const request = this.#request("compose", "POST", ["size", "revision"], "/compose");
-    const headers = ifRevision(options?.expectedRevision);
+    const headers = ifRevision(options.ifRevision);
     return (await this.#transport.write({ ...request, headers, json: { parts } }, options)).json;
   }
 
@@ -84,7 +85,7 @@ export class Heap {
    * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
    */
   async info(options) {
-    checkOptions(options);
+    checkOptions("Heap.info", options);
     const answer = await this.#transport.find({ ...this.#contentsRequest("HEAD"), headers: UNCOMPRESSED }, options);
     if (!answer) return null;
     const { status, headers, revision } = answer;
@@ -115,7 +116,7 @@ export class Heap {
    */
   stream(options = {}) {
     const stop = new AbortController();
-    return streamOf(this.#pieces(options, stop), () => stop.abort());
+    return streamOf(this.#pieces("Heap.stream", options, stop), () => stop.abort());
   }
 
   /**
@@ -124,7 +125,7 @@ export class Heap {
    */
   async read(options = {}) {
     const pieces = [];
-    for await (const piece of this.#pieces(options, new AbortController())) pieces.push(piece);
+    for await (const piece of this.#pieces("Heap.read", options, new AbortController())) pieces.push(piece);
     return new Uint8Array(await new Blob(pieces).arrayBuffer());
   }
 
@@ -133,22 +134,22 @@ export class Heap {
    * @param {ConditionalOptions} [options]
    */
   async delete(options) {
-    checkWriteOptions(options, "expectedRevision");
-    const headers = ifRevision(options?.expectedRevision);
+    options = checkOptions("Heap.delete", options);
+    const headers = ifRevision(options.ifRevision);
     const request = { ...this.#request("delete", "DELETE", ["deleted", "revision"]), headers };
     return Boolean((await this.#transport.write(request, options)).json.deleted);
   }
 
   /** @param {CallOptions} [options] @returns {Promise<Tags>} */
   async tags(options) {
-    checkOptions(options);
+    checkOptions("Heap.tags", options);
     return (await this.#transport.call(this.#request("read tags of", "GET", ["tags"], "/tags"), options)).json.tags;
   }
 
   /** @param {Tags} tags @param {WriteOptions} [options] @returns {Promise<Tags>} */
   async replaceTags(tags, options) {
     check("tags", tags, TAGS);
-    return await this.#writeTags("PUT", tags, options);
+    return await this.#writeTags("PUT", tags, checkOptions("Heap.replaceTags", options));
   }
 
   /**
@@ -157,19 +158,21 @@ export class Heap {
    */
   async mergeTags(tags, options) {
     check("tags", tags, TAG_CHANGES);
-    return await this.#writeTags("PATCH", tags, options);
+    return await this.#writeTags("PATCH", tags, checkOptions("Heap.mergeTags", options));
   }
 
   /** @param {string} method @param {object} json @param {WriteOptions} [options] @returns {Promise<Tags>} */
   async #writeTags(method, json, options) {
-    checkWriteOptions(options);
     return (await this.#transport.write({ ...this.#request("tag", method, ["tags"], "/tags"), json }, options)).json
       .tags;
   }
 
-  /** @param {RangeOptions} options @param {AbortController} stop Ends the download, also while it is queued. */
-  async *#pieces(options, stop) {
-    checkOptions(options, "start", "end");
+  /**
+   * @param {"Heap.stream" | "Heap.read"} call @param {RangeOptions} options
+   * @param {AbortController} stop Ends the download, also while it is queued.
+   */
+  async *#pieces(call, options, stop) {
+    checkOptions(call, options);
     const [start, end] = [Number(options.start ?? 0), Number(options.end ?? Infinity)];
     if (!(start >= 0 && end >= start)) throw new RangeError(`start is ${start} and end ${end}: give 0 <= start <= end`);
     const stopForwarding = forwardAbort(options.signal, stop);

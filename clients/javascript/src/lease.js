@@ -1,8 +1,9 @@
 // Leases: rights that one client has at a time, for as long as it renews them.
 
-import { check, checkOptions, JSON_SECONDS } from "./arguments.js";
+import { check, JSON_SECONDS } from "./arguments.js";
 import { mayBlock } from "./blocking-http.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
+import { checkOptions, takeNoOptions } from "./options.js";
 import { uniqueId } from "./runtime.js";
 import { Deadline, forwardAbort, onAbort, sleep, Ticker } from "./time.js";
 import { segment } from "./wire.js";
@@ -158,9 +159,12 @@ export class Lease {
   }
 }
 
+takeNoOptions(Lease, ["check"]);
+takeNoOptions(Lease, ["release"], { isWrite: true, neverCreates: true, changesNoData: true });
+
 /** @param {Transport} transport @param {string} name @param {Terms} terms */
 export async function acquire(transport, name, terms) {
-  checkOptions(terms, "owner", "value", "wait", "releaseOn");
+  checkOptions("Client.lease", terms);
   const waiting = new AbortController();
   const subscriptions = [terms.signal, terms.releaseOn].map((signal) => forwardAbort(signal, waiting));
   try {
@@ -238,7 +242,7 @@ const tickOf = (ttl) => Math.min(ttl / TICKS_PER_TTL, LONGEST_SLEEP_SECONDS);
 
 /** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
 export async function nextHolder(transport, name, options) {
-  checkOptions(options, "after", "wait");
+  checkOptions("Client.holder", options);
   const target = about(name, "read", ["owner", "token"]);
   for (const patience = new Deadline(Number(options.wait ?? 0));;) {
     const poll = new Poll(transport, patience);

@@ -1,7 +1,7 @@
 // Erasing deleted data from every member.
 
-import { checkOptions } from "./arguments.js";
 import { PurgeIncomplete, Unavailable } from "./errors.js";
+import { checkOptions } from "./options.js";
 import { Deadline, sleep } from "./time.js";
 
 /**
@@ -14,7 +14,7 @@ const PURGE = { subject: "purge", path: "/v1/purge" };
 
 /** @param {import("./transport.js").Transport} transport @param {{ timeout?: number, signal?: AbortSignal }} options */
 export async function purge(transport, options) {
-  checkOptions(options, "timeout");
+  checkOptions("Client.purge", options);
   const { timeout = 600, signal } = options;
   const deadline = new Deadline(Number(timeout));
   const { index } =

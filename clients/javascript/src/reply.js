@@ -1,8 +1,9 @@
 // One reply of a conversation: its start, its job, its readers and its end.
 
-import { check, checkChanges, checkOptions, FUNCTION, guardOf, REASON, rejectOptions, TEXT } from "./arguments.js";
+import { check, FUNCTION, guardOf, REASON, rejectOptions, TEXT } from "./arguments.js";
 import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
+import { checkOptions, takeNoOptions } from "./options.js";
 import { ReplyEvents } from "./reply-events.js";
 import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
 import { closeReason, MESSAGE_ID, pointerOf, ReplyLog, textOf } from "./reply-log.js";
@@ -64,8 +65,8 @@ export class Reply {
    */
   async start(options = {}) {
     const own = ["append", "truncate", "set", "unset", "ifRevision", "ifExists"];
-    checkChanges(options, ...own, "keepPartial", "timeout", "logTtl");
     rejectOptions(options, "the reply's id makes a retry safe", "idempotencyKey", "lease");
+    options = checkOptions("Reply.start", options);
     if (!this.#log.storesMessage) rejectOptions(options, "the framework writes the conversation", ...own);
     const { append, truncate, set, unset, ttl, keys, keepPartial = false, timeout = 60, logTtl = 3600 } = options;
     if (!(timeout > 0)) throw new RangeError(`timeout must be more than 0, not ${timeout}`);
@@ -104,7 +105,7 @@ export class Reply {
    */
   events(lastEventId, options = {}) {
     check("lastEventId", lastEventId, REASON);
-    checkOptions(options, "duration");
+    checkOptions("Reply.events", options);
     const { format = "event-source", duration = format === "ai-sdk" ? Infinity : 20, signal } = options;
     if (format !== "event-source" && format !== "ai-sdk") {
       throw new RangeError(`format must be "event-source" or "ai-sdk", not ${format}`);
@@ -152,7 +153,7 @@ export class Reply {
    */
   async run(body, options = {}) {
     check("the first argument of run", body, FUNCTION);
-    checkOptions(options, "leaseTtl", "wait");
+    checkOptions("Reply.run", options);
     const { leaseTtl, wait = Infinity, signal } = options;
     const { log } = this.#log;
     const settle = async () => await this.#log.settle(await log.info());
@@ -313,3 +314,7 @@ export class Replies {
     return new ReplyLog(this.#transport, this.#chat, this.#conversation, String(id), this.#ttl);
   }
 }
+
+takeNoOptions(Reply, ["stop", "write", "fence"], { isWrite: true, neverCreates: true });
+takeNoOptions(Reply, ["read"]);
+takeNoOptions(Replies, ["reply", "currentReply", "pending"]);

@@ -3,9 +3,6 @@
 import {
   allowAsCallbacks,
   check,
-  checkChanges,
-  checkOptions,
-  checkWriteOptions,
   guardOf,
   INDEX,
   MESSAGE,
@@ -21,6 +18,7 @@ import { encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
 import { Follower } from "./follower.js";
 import { parse } from "./json.js";
+import { checkOptions, takeNoOptions } from "./options.js";
 import { Replies } from "./reply.js";
 import { writeAnySize } from "./staging.js";
 import { infoOf } from "./summary.js";
@@ -34,7 +32,10 @@ import { runWriter } from "./writer.js";
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
-/** @typedef {{ ifRevision?: Integer | "*" }} Guard Conflict at any other revision. 0: no log; "*": any log. */
+/**
+ * @typedef {{ ifRevision?: Integer | "*", expectedRevision?: Integer }} Guard Conflict unless the target is at
+ *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
+ */
 /** @typedef {{ reason: string | null, stopped: boolean }} Closure */
 /** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
 /**
@@ -94,17 +95,16 @@ export class Session {
    * @param {unknown} message @param {MessageOptions} [options] @returns {Promise<number>}
    */
   async appendMessage(message, options) {
-    checkOptions(options, "id");
+    const { id, ...changes } = checkOptions("Session.appendMessage", options);
     check("message", message, ["a JSON value", (value) => value !== undefined]);
-    return (await this.write({ ...options, append: [{ id: options?.id, data: message }] })).nextIndex - 1;
+    return (await this.write({ ...changes, append: [{ id, data: message }] })).nextIndex - 1;
   }
 
   /** @param {string} code @param {string} outputHeap @param {StepOptions} options */
   async #appendStep(code, outputHeap, options) {
     check("code", code, TEXT);
     check("outputHeap", outputHeap, TEXT);
-    checkWriteOptions(options, "inputHeap", "outputFs", "meta", "tags", "expectedHead", "expectedIndex");
-    rejectOptions(options, "guard a step with expectedIndex or expectedHead", "ifRevision", "ifExists");
+    checkOptions("Session.append", options);
     if (ROLES.includes(code)) {
       console.warn(`raftd: append("${code}", …) stores a step. For a message, use appendMessage({ role, content }).`);
     }
@@ -123,7 +123,7 @@ export class Session {
    *   close?: boolean }} options
    */
   async write(options = {}) {
-    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists", "close");
+    options = checkOptions("Session.write", options);
     const more = { close: options.close || undefined };
     return await this._writeEncoded(
       encodeAll(options.append ?? []),
@@ -140,10 +140,9 @@ export class Session {
    */
   async replace(entries, options = {}) {
     check("entries", entries, NEW_ENTRIES_OR_MESSAGES);
-    checkChanges(options, "ifRevision", "ifExists");
     rejectOptions(options, "use write", "truncate", "append", "set", "unset", "ttl", "keys", "idempotencyKey");
+    options = checkOptions("Session.replace", options);
     const { start = 0, lease, signal } = options;
-    check("the option start", start, INDEX);
     const changes = { truncate: Number(start), ifRevision: guardOf(options), lease, signal };
     return await this.#writeAnySize(encodeAll(entries), changes);
   }
@@ -158,8 +157,8 @@ export class Session {
    */
   async appendNew(entries, options = {}) {
     check("entries", entries, NEW_ENTRIES);
-    checkChanges(options, "set", "unset", "update", "ifExists");
     rejectOptions(options, "use write, or rely on the ids", "ifRevision", "truncate", "idempotencyKey");
+    options = checkOptions("Session.appendNew", options);
     if (options.update) rejectOptions(options, "return it from update", "set", "unset");
     const { set, unset, update = () => ({ set, unset }), ifExists, signal } = options;
     const write = this.#writeAnySize.bind(this);
@@ -178,7 +177,7 @@ export class Session {
    * @returns {Promise<Transcript | ([Empty] extends [false] ? null : never)>}
    */
   async read(options = {}) {
-    checkOptions(options, "last", "emptyIfAbsent");
+    checkOptions("Session.read", options);
     const count = options.last ?? Infinity;
     const read = () => readTail(this.name, (query) => this.#page(query, options.signal), () => count, count);
     const { head, entries, storeRevision } = await retryOnMismatch(read, options.signal);
@@ -256,7 +255,7 @@ export class Session {
    */
   async stop(reason, options = {}) {
     check("reason", reason, REASON);
-    rejectOptions(options, "it closes the log at any revision", "ifRevision");
+    checkOptions("Session.stop", options);
     return await this.#writeIfExists(options, { close: { reason: reason ?? undefined, stopped: true } });
   }
 
@@ -266,18 +265,17 @@ export class Session {
    */
   async close(reason, options = {}) {
     check("reason", reason, REASON);
-    rejectOptions(options, "it closes the log at any revision", "ifRevision");
+    checkOptions("Session.close", options);
     return await this.#writeIfExists(options, { close: { reason: reason ?? undefined } });
   }
 
   /**
    * Removes and returns the newest entry, or null. Concurrent calls get different entries.
-   * @param {RetriedOptions & { ifRevision?: Integer }} options
+   * @param {RetriedOptions & Guard} options
    */
   async pop(options = {}) {
-    checkChanges(options, "ifRevision");
     rejectOptions(options, "pass ifRevision to make your own retries safe", "idempotencyKey");
-    const { lease, signal, ifRevision: given } = options;
+    const { lease, signal, ifRevision: given } = checkOptions("Session.pop", options);
     const isGuarded = given !== undefined && String(given) !== "*";
     const attempt = async () => {
       const { entries: [newest], revision } = await this.#page({ order: "desc", limit: 1 }, signal);
@@ -294,13 +292,13 @@ export class Session {
    * Restarts the TTL and keeps the revision. Returns false if there is no log.
    * @param {WriteOptions} options
    */
-  renew(options = {}) {
-    return this.#writeIfExists(options);
+  async renew(options = {}) {
+    checkOptions("Session.renew", options);
+    return await this.#writeIfExists(options);
   }
 
   /** @param {WriteOptions} options @param {object} [members] */
   async #writeIfExists(options, members) {
-    checkWriteOptions(options);
     const { lease, idempotencyKey, signal } = options;
     try {
       await this._writeEncoded([], { ifRevision: "*", lease, idempotencyKey, signal }, members);
@@ -313,7 +311,7 @@ export class Session {
 
   /** @param {CallOptions & { startAfter?: number, newestFirst?: boolean, contains?: string }} options */
   entries(options = {}) {
-    checkOptions(options, "startAfter", "newestFirst", "contains");
+    checkOptions("Session.entries", options);
     const { startAfter, newestFirst, contains, signal } = options;
     const query = { start_after: startAfter, order: newestFirst ? "desc" : undefined, contains };
     const request = { ...this.#request("read", "GET", ["entries", "next"], "/entries"), query };
@@ -325,6 +323,7 @@ export class Session {
    * @param {CallOptions} [options]
    */
   async latest(options) {
+    checkOptions("Session.latest", options);
     const answer = await this.#find(["index", "output_heap"], "/entries/latest", options);
     return answer && entryOf(answer.json);
   }
@@ -334,6 +333,7 @@ export class Session {
    * @param {CallOptions} [options]
    */
   async info(options) {
+    checkOptions("Session.info", options);
     const answer = await this.#find(["first_index", "next_index"], "", options);
     return answer && infoOf(answer.json);
   }
@@ -344,7 +344,7 @@ export class Session {
    */
   async fork(to, options = {}) {
     check("the name of the fork", to, TEXT);
-    checkWriteOptions(options, "through");
+    checkOptions("Session.fork", options);
     const request = { ...this.#request("fork", "POST", ["outcome"], "/fork"), json: { to, through: options.through } };
     const { outcome } = (await this.#transport.write(request, options)).json;
     if (outcome === "forked") return new Session(this.#transport, to);
@@ -360,7 +360,7 @@ export class Session {
    */
   async trim(before, options) {
     check("before", before, INDEX);
-    checkWriteOptions(options);
+    checkOptions("Session.trim", options);
     const request = { ...this.#request("trim", "DELETE", ["removed", "revision"], "/entries"), query: { before } };
     return (await this.#transport.write(request, options)).json.removed;
   }
@@ -370,7 +370,7 @@ export class Session {
    * @param {WriteOptions & Guard} [options]
    */
   async delete(options) {
-    checkWriteOptions(options, "ifRevision");
+    options = checkOptions("Session.delete", options);
     const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
     const headers = ifRevision(options?.ifRevision);
     // The server ignores revision 0 on a deletion, and would delete a log that was created meanwhile.
@@ -384,7 +384,7 @@ export class Session {
 
   /** @param {string} subject @param {CallOptions} [options] @returns {Promise<undefined>} */
   async #requireAbsent(subject, options) {
-    const info = await this.info(options);
+    const info = await this.info({ signal: options?.signal });
     if (!info) return undefined;
     const message = `${subject}: the log is at revision ${info.revision} now. Nothing was changed: read it again.`;
     throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: info.revision });
@@ -423,7 +423,6 @@ export class Session {
 
   /** @param {string[]} expects @param {string} rest @param {CallOptions} [options] */
   #find(expects, rest, options) {
-    checkOptions(options);
     const request = this.#request("read", "GET", expects, rest);
     return this.#transport.find({ ...request, about: { kind: "session", name: this.name } }, options);
   }
@@ -435,6 +434,7 @@ export class Session {
   }
 }
 
+takeNoOptions(Session, ["reply", "currentReply"]);
 allowAsCallbacks(Session, "fork", "trim");
 
 /** @param {(NewEntry | object)[]} entries */

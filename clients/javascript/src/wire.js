@@ -84,9 +84,20 @@ export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => c
  * A value in a JSON object.
  * @param {string | ArrayBufferView | ArrayBuffer} value
  */
-export function valueMembers(value) {
+function valueMembers(value) {
   if (typeof value === "string") return { value };
   return { value_base64: btoa(Array.from(copyOf(value), (byte) => String.fromCharCode(byte)).join("")) };
+}
+
+/**
+ * The server takes one test in each comparison, so a value and its revision, as `get` returns them, become two.
+ * @param {any} condition @returns {object[]}
+ */
+export function comparisonsOf(condition) {
+  if (!("value" in condition)) return [condition];
+  const { key, value } = condition;
+  const others = ["revision", "exists"].filter((name) => (condition[name] ?? null) !== null);
+  return [{ key, ...valueMembers(value) }, ...others.map((name) => ({ key, [name]: condition[name] }))];
 }
 
 /** @param {import("./client.js").Operation} operation */

@@ -1,10 +1,11 @@
 // The batching writer of a session log.
 
-import { check, checkOptions, FUNCTION, INDEX, REASON } from "./arguments.js";
+import { check, FUNCTION, INDEX, REASON } from "./arguments.js";
 import { Binding } from "./binding.js";
 import { encodeEntry } from "./entries.js";
 import { AbortError, LogClosed } from "./errors.js";
 import { acquire } from "./lease.js";
+import { checkOptions, takeNoOptions } from "./options.js";
 import { isTooLarge } from "./staging.js";
 import { Deadline, onAbort, sleep } from "./time.js";
 
@@ -222,6 +223,8 @@ export class Writer {
   }
 }
 
+takeNoOptions(Writer, ["write", "flush", "truncate", "close"], { isWrite: true, neverCreates: true });
+
 /** @param {import("./entries.js").EncodedEntry} entry */
 const sizeOf = ({ text }) => text.length + '{"data":},'.length;
 
@@ -231,7 +234,7 @@ const sizeOf = ({ text }) => text.length + '{"data":},'.length;
  */
 export async function runWriter(transport, log, body, options) {
   check("the first argument of writer", body, FUNCTION);
-  checkOptions(options, "ttl", "leaseTtl", "takeOver", "ifExists", "wait", "interval");
+  checkOptions("Session.writer", options);
   const { ttl = 3600, leaseTtl = 10, takeOver = false, ifExists = false, wait, interval = 0.05, signal } = options;
   const lease = await acquire(transport, log.name, { ttl: leaseTtl, wait, releaseOn: signal });
   const failure = new AbortController();

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { readFileSync } from "node:fs";
+import process from "node:process";
 import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
 import { serve, startCluster, take } from "./cluster.js";
@@ -239,4 +240,55 @@ test("a delete of keys warns of the LangGraph threads that remain", async () => 
   } finally {
     process.emitWarning = emitWarning;
   }
+});
+
+test("shared options keep working, and each ignored name gets one warning", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const lease = await client.lease("shared", { ttl: 600 });
+  t.after(() => lease.release());
+  const shared = { signal: new AbortController().signal, lease, expectedTokens: 7, absent: undefined };
+  for (const log of [client.session("shared/1"), client.session("shared/2")]) {
+    await log.appendMessage("hi", { ...shared, id: "m", dryRun: false });
+    await log.info(shared);
+    await log.renew({ ifExists: true, ttl: 600, if_revision: null });
+    await log.writer((writer) => Promise.all([{ dryRun: true }].map(writer.write, writer)), { lease, leaseTtl: 600 });
+    assert.equal(await log.delete({ lease, ifExists: true }), true);
+  }
+  await lease.release();
+  await (await client.lease("shared", { lease })).release();
+  assert.deepEqual(mock.calls.map((call) => call.arguments[0].split(": ")[1]), [
+    "Session.appendMessage ignores the option expectedTokens",
+    "Session.appendMessage ignores the option dryRun",
+    "Session.info ignores the option expectedTokens",
+    "Session.renew ignores the option ttl",
+    "Session.renew ignores the option if_revision",
+    "Session.writer ignores the option lease",
+    "Client.lease ignores the option lease",
+  ]);
+});
+
+test("one object can have the revisions of a key and a log", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const log = client.session("both");
+  const both = { expectedRevision: await client.put("both", ""), ifRevision: (await log.write()).revision };
+  await assert.rejects(log.write(both), /different values/);
+  assert.deepEqual([await client.delete("both", both), await log.delete(both), mock.callCount()], [true, true, 2]);
+});
+
+test("inherited conditions count, and so does each member of a transaction's condition", async () => {
+  class Options {
+    get dryRun() {
+      return true;
+    }
+  }
+  await client.put("inherited", "same");
+  const stale = await client.get("inherited");
+  const revision = await client.put("inherited", "same");
+  await assert.rejects(client.delete("inherited", new Options()), /no dry run/);
+  await assert.rejects(client.delete("inherited", Object.create({ "If-Match": '"1"' })), /guard it with ifRevision/);
+  await assert.rejects(client.delete("inherited", Object.create({ ifRevision: stale.revision })), Conflict);
+  const holds = async (condition) => (await client.transaction([condition], [])).succeeded;
+  assert.equal(await holds(stale), false);
+  assert.equal(await holds({ ...stale, revision }), true);
+  assert.equal(await holds({ ...stale, revision, exists: false }), false);
 });

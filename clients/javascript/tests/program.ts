@@ -22,7 +22,7 @@ export async function main(urls: string[], name: string): Promise<string> {
   const written: Promise<void> = reply.writer((writer) => writer.write("token"));
   for await (const { data } of reply.follow({ wait: 60 })) told.push(data);
   await written;
-  await client.put(name, await client.holder(name) ? "held" : "free");
+  await client.put(name, await client.holder(name) ? "held" : "free", { ifRevision: 0 });
   return [...told, (await client.get(name))?.text].join(" ");
 }
 

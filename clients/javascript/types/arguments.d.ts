@@ -9,16 +9,6 @@ export function typeName(value: unknown): string;
  */
 export function check(name: string, value: unknown, [accepted, test]: Type): void;
 /**
- * Checks `signal` and the named options. Others are ignored, so that calls can share one object.
- * @param {any} options @param {...string} names
- */
-export function checkOptions(options: any, ...names: string[]): void;
-/**
- * Checks the options of every write, and the named ones.
- * @param {any} options @param {...string} names
- */
-export function checkWriteOptions(options: any, ...names: string[]): void;
-/**
  * The revision that a write to a log requires.
  * @param {import("./session.js").Guard & { ifExists?: boolean }} options
  */
@@ -26,12 +16,7 @@ export function guardOf(options: import("./session.js").Guard & {
     ifExists?: boolean;
 }): import("./wire.js").Integer | "*" | undefined;
 /**
- * Checks the options of every write to a log, and the named ones.
- * @param {any} options @param {...string} names
- */
-export function checkChanges(options: any, ...names: string[]): void;
-/**
- * Throws a TypeError for guards that a call does not support. Ignoring them would make the write unconditional.
+ * Throws a TypeError for options that a call does not support, where a warning would not be enough.
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options: any, advice: string, ...names: string[]): void;
@@ -42,6 +27,7 @@ export function rejectOptions(options: any, advice: string, ...names: string[]):
 export function allowAsCallbacks({ prototype }: {
     prototype: any;
 }, ...names: string[]): void;
+export function isObject(value: unknown): boolean;
 /** @type {Type} */
 export const TEXT: Type;
 /** @type {Type} */
@@ -59,6 +45,7 @@ export const TAG_CHANGES: Type;
 export const TAG_FILTER: Type;
 export const CONDITIONS: Type;
 export const OPERATIONS: Type;
+export const KEY_WRITES: Type;
 export const NEW_ENTRIES: Type;
 export const NEW_ENTRIES_OR_MESSAGES: Type;
 /** @type {Type} */
@@ -67,4 +54,9 @@ export const FUNCTION: Type;
 export const REASON: Type;
 /** @type {Type} */
 export const MESSAGE: Type;
+/**
+ * The type of every option. A null guard is rejected, because ignoring it would make the write unconditional.
+ * @type {Record<string, Type>}
+ */
+export const OPTIONS: Record<string, Type>;
 export type Type = [accepted: string, test: (value: any) => boolean];

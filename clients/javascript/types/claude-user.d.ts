@@ -1,6 +1,6 @@
 /** @typedef {{ sessionId: string, title: string | null, changedAt: Date | null }} ConversationInfo */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes take no lease. */
+/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes do not use the store's lease. */
 export class UserData {
     /**
      * @param {import("./client.js").Client} client @param {string} prefix That of the user's logs and leases.
@@ -39,14 +39,14 @@ export class UserData {
     }>;
     /**
      * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
-     * @param {string} sessionId @param {string} title @param {CallOptions} options
+     * @param {string} sessionId @param {string} title @param {import("./session.js").RetriedOptions} options
      */
-    setTitle(sessionId: string, title: string, options?: CallOptions): Promise<void>;
+    setTitle(sessionId: string, title: string, options?: import("./session.js").RetriedOptions): Promise<void>;
     /**
      * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
-     * @param {CallOptions} options
+     * @param {import("./session.js").RetriedOptions} options
      */
-    delete(options?: CallOptions): Promise<void>;
+    delete(options?: import("./session.js").RetriedOptions): Promise<void>;
     #private;
 }
 export type ConversationInfo = {

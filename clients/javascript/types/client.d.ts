@@ -3,7 +3,7 @@
 /** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Compare-and-swap; 0: must not exist. */
+/** @typedef {WriteOptions & import("./session.js").Guard} ConditionalOptions Compare-and-swap. */
 /** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
@@ -238,11 +238,9 @@ export type Value = string | ArrayBufferView | ArrayBuffer;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
 /**
- * Compare-and-swap; 0: must not exist.
+ * Compare-and-swap.
  */
-export type ConditionalOptions = WriteOptions & {
-    expectedRevision?: Integer;
-};
+export type ConditionalOptions = WriteOptions & import("./session.js").Guard;
 /**
  * A TTL in seconds, or a lease.
  */

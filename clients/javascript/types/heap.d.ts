@@ -12,9 +12,7 @@ export class Heap {
     write(source: import("./upload.js").Source, options?: import("./transport.js").CallOptions & {
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
-    } & {
-        expectedRevision?: import("./wire.js").Integer | undefined;
-    } & {
+    } & import("./session.js").Guard & {
         type?: string | undefined;
     }): Promise<Contents>;
     /**

@@ -118,11 +118,9 @@ export class Session {
     close(reason?: string | null | undefined, options?: WriteOptions): Promise<boolean>;
     /**
      * Removes and returns the newest entry, or null. Concurrent calls get different entries.
-     * @param {RetriedOptions & { ifRevision?: Integer }} options
+     * @param {RetriedOptions & Guard} options
      */
-    pop(options?: RetriedOptions & {
-        ifRevision?: Integer;
-    }): Promise<import("./entries.js").Entry | null>;
+    pop(options?: RetriedOptions & Guard): Promise<import("./entries.js").Entry | null>;
     /**
      * Restarts the TTL and keeps the revision. Returns false if there is no log.
      * @param {WriteOptions} options
@@ -162,23 +160,6 @@ export class Session {
      */
     delete(options?: (import("./transport.js").CallOptions & {
         lease?: string | import("./transport.js").Claim | undefined;
-        /** @typedef {{ reason: string | null, stopped: boolean }} Closure */
-        /** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
-        /**
-         * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
-         *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
-         */
-        /** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean, close?: boolean }} MessageOptions */
-        /**
-         * @typedef {import("./conversation.js").Head & { entries: Entry[], storeRevision: Integer | null }} Transcript A feed
-         *   from `storeRevision` plus one has every later change. It is null before release 0.6.
-         */
-        /**
-         * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
-         *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
-         *   state: Record<string, any> | null, closed: Closure | null,
-         *   writer: { token: Integer, lost: boolean } | null, size: number | null }} SessionInfo
-         */
         idempotencyKey?: string | undefined;
     } & Guard) | undefined): Promise<boolean>;
     /**
@@ -203,10 +184,12 @@ export type Origin = {
     through: number;
 };
 /**
- * Conflict at any other revision. 0: no log; "*": any log.
+ * Conflict unless the target is at
+ *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
  */
 export type Guard = {
     ifRevision?: Integer | "*";
+    expectedRevision?: Integer;
 };
 export type Closure = {
     reason: string | null;

@@ -20,16 +20,10 @@ export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView
  */
 export function copyOf(value: string | ArrayBufferView | ArrayBuffer): Uint8Array;
 /**
- * A value in a JSON object.
- * @param {string | ArrayBufferView | ArrayBuffer} value
+ * The server takes one test in each comparison, so a value and its revision, as `get` returns them, become two.
+ * @param {any} condition @returns {object[]}
  */
-export function valueMembers(value: string | ArrayBufferView | ArrayBuffer): {
-    value: string;
-    value_base64?: undefined;
-} | {
-    value_base64: string;
-    value?: undefined;
-};
+export function comparisonsOf(condition: any): object[];
 /** @param {import("./client.js").Operation} operation */
 export function operationOf(operation: import("./client.js").Operation): {
     put: {

@@ -1,0 +1,342 @@
+export const CALLS: {
+    "Client.get": Call;
+    "Client.put": Call;
+    "Client.delete": Call;
+    "Client.deletePrefix": Call;
+    "Client.list": Call;
+    "Client.transaction": {
+        advice: string;
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Those that differ from the option's usual type.
+         */
+        types?: Record<string, import("./arguments.js").Type> | undefined;
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * A shared `lease` has nothing to guard.
+         */
+        changesNoData?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Client.watch": Call;
+    "Client.feed": Call;
+    "Client.lease": {
+        changesNoData: boolean;
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Those that differ from the option's usual type.
+         */
+        types?: Record<string, import("./arguments.js").Type> | undefined;
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Client.holder": Call;
+    "Client.holders": Call;
+    "Client.sessions": Call;
+    "Client.sessionDetails": Call;
+    "Client.searchSessions": Call;
+    "Client.deleteSessions": Call;
+    "Client.heaps": Call;
+    "Client.taggedHeaps": Call;
+    "Client.purge": {
+        changesNoData: boolean;
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Those that differ from the option's usual type.
+         */
+        types?: Record<string, import("./arguments.js").Type> | undefined;
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Session.append": Call;
+    "Session.appendMessage": Call;
+    "Session.write": Call;
+    "Session.replace": {
+        types: {
+            start: import("./arguments.js").Type;
+        };
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * A shared `lease` has nothing to guard.
+         */
+        changesNoData?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Session.appendNew": Call;
+    "Session.read": Call;
+    "Session.follow": {
+        types: {
+            after: import("./arguments.js").Type;
+        };
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * A shared `lease` has nothing to guard.
+         */
+        changesNoData?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Session.writer": Call;
+    "Session.stop": Call;
+    "Session.close": Call;
+    "Session.pop": Call;
+    "Session.renew": Call;
+    "Session.entries": Call;
+    "Session.latest": Call;
+    "Session.info": Call;
+    "Session.fork": Call;
+    "Session.trim": Call;
+    "Session.delete": {
+        prefers: string;
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Those that differ from the option's usual type.
+         */
+        types?: Record<string, import("./arguments.js").Type> | undefined;
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * A shared `lease` has nothing to guard.
+         */
+        changesNoData?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+    };
+    "Heap.write": Call;
+    "Heap.compose": Call;
+    "Heap.info": Call;
+    "Heap.stream": Call;
+    "Heap.read": Call;
+    "Heap.delete": Call;
+    "Heap.tags": Call;
+    "Heap.replaceTags": Call;
+    "Heap.mergeTags": Call;
+    "Reply.start": Call;
+    "Reply.events": {
+        types: {
+            format: import("./arguments.js").Type;
+        };
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * A shared `lease` has nothing to guard.
+         */
+        changesNoData?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "Reply.run": Call;
+    "new RaftdSessionStore": {
+        names: string[];
+        types: {
+            prefix: import("./arguments.js").Type;
+        };
+        isWrite: boolean;
+    };
+    "RaftdSessionStore.exclusive": {
+        changesNoData: boolean;
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Those that differ from the option's usual type.
+         */
+        types?: Record<string, import("./arguments.js").Type> | undefined;
+        /**
+         * It rejects the conditions that are not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * It is part of a write, not an object that calls share, so it rejects `lease` too.
+         */
+        isPart?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+        /**
+         * The name that counts if one object has the revisions of both a log and a key or heap.
+         */
+        prefers?: string | undefined;
+    };
+    "UserData.conversations": Call;
+    "UserData.search": Call;
+    "UserData.setTitle": Call;
+    "UserData.delete": Call;
+};
+export type Call = {
+    /**
+     * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+     */
+    names: string[];
+    /**
+     * Those that differ from the option's usual type.
+     */
+    types?: Record<string, import("./arguments.js").Type> | undefined;
+    /**
+     * It rejects the conditions that are not in `names`.
+     */
+    isWrite?: boolean | undefined;
+    /**
+     * It does nothing to an absent target, so it honours `ifExists` without reading it.
+     */
+    neverCreates?: boolean | undefined;
+    /**
+     * A shared `lease` has nothing to guard.
+     */
+    changesNoData?: boolean | undefined;
+    /**
+     * It is part of a write, not an object that calls share, so it rejects `lease` too.
+     */
+    isPart?: boolean | undefined;
+    /**
+     * What to use instead of a rejected condition. By default, its own conditions.
+     */
+    advice?: string | undefined;
+    /**
+     * The name that counts if one object has the revisions of both a log and a key or heap.
+     */
+    prefers?: string | undefined;
+};

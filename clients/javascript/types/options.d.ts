@@ -1,0 +1,27 @@
+/**
+ * Checks the options of a call, and returns those that it reads. A revision is returned as `ifRevision`.
+ * @template T @param {keyof typeof CALLS} subject @param {T} options @returns {NonNullable<T>}
+ */
+export function checkOptions<T>(subject: keyof typeof CALLS, options: T): NonNullable<T>;
+/**
+ * Throws for the conditions among the members that a write does not read, and warns of the others.
+ * @param {string} subject @param {any} members @param {Call} call
+ */
+export function reportUnread(subject: string, members: any, call: Call): void;
+/**
+ * Checks the members of one operation of a transaction, or of a log write's `keys`.
+ * @param {import("./client.js").Operation} operation
+ */
+export function checkOperation(operation: import("./client.js").Operation): void;
+/** @param {import("./client.js").Condition} condition */
+export function checkCondition(condition: import("./client.js").Condition): void;
+/**
+ * Reports an object after the arguments of methods that have no options. Writes must be asynchronous.
+ * @param {{ name: string, prototype: any }} type @param {string[]} methods @param {Omit<Call, "names">} [traits]
+ */
+export function takeNoOptions({ name, prototype }: {
+    name: string;
+    prototype: any;
+}, methods: string[], traits?: Omit<import("./calls.js").Call, "names"> | undefined): void;
+export type Call = import("./calls.js").Call;
+import { CALLS } from "./calls.js";
