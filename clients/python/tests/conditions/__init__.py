@@ -1,0 +1,1 @@
+"""Every write of both clients, with every condition that any interface knows."""
