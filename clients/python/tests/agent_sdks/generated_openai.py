@@ -183,6 +183,17 @@ async def check_answer(*_):
     return GuardrailFunctionOutput(None, False)
 
 
+class PlannedAgent(Agent):
+    """Its constructor does not take the fields, so it cannot be cloned."""
+
+    def __init__(self, plan, chat):
+        retry = ModelRetrySettings(
+            max_retries=1, backoff={"initial_delay": 0}, policy=lambda each: isinstance(each.error, ConnectionError)
+        )
+        settings = ModelSettings(retry=retry)
+        super().__init__(plan.name, instructions=PRIVATE, model=Planned(plan, chat), model_settings=settings)
+
+
 class OpenAIChat(Chat):
     def __init__(self, seed, world, client):
         super().__init__(seed, world, client)
@@ -199,12 +210,7 @@ class OpenAIChat(Chat):
         self.result = None
 
     def agent(self, plan):
-        retry = ModelRetrySettings(
-            max_retries=1, backoff={"initial_delay": 0}, policy=lambda each: isinstance(each.error, ConnectionError)
-        )
-        agent = Agent(
-            plan.name, instructions=PRIVATE, model=Planned(plan, self), model_settings=ModelSettings(retry=retry)
-        )
+        agent = PlannedAgent(plan, self)
         agent.tools = [self.tool(call, plan) for turn in plan.turns for call in turn.calls]
         if plan.is_guarded:
             agent.input_guardrails = [InputGuardrail(check_question, run_in_parallel=self.guards_in_parallel)]

@@ -3,6 +3,7 @@
 `RunState.to_string` would copy the whole history in each turn, and needs a context that can be serialized."""
 
 from collections.abc import Mapping
+from copy import copy
 from typing import Any
 
 from agents import Agent, Handoff, RunContextWrapper, RunResultStreaming, RunState, UserError, handoff
@@ -83,7 +84,10 @@ async def rebuilt(
 
 async def _loaded(agent: Agent[Any], fields: dict[str, Any], input: list[Any], generated: list[Any]) -> State | None:
     """Uses the SDK's versioned format for saved runs. None if it has ignored a field or an item."""
-    agent = agent.clone(tools=[], handoffs=[])
+    # `clone` would call the constructor of a subclass.
+    agent = copy(agent)
+    agent.tools = []
+    agent.handoffs = []
     empty = RunState(context=RunContextWrapper(None), original_input=[], starting_agent=agent).to_json()
     items = {"original_input": input, "generated_items": generated, "session_items": generated}
     state = await RunState.from_json(agent, empty | fields | items)
