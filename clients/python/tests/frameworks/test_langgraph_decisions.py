@@ -7,6 +7,7 @@ from functools import wraps
 from uuid import uuid4
 
 import pytest
+from langgraph.checkpoint.base import BaseCheckpointSaver
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, interrupt
@@ -34,6 +35,10 @@ class Opaque(InTask, Stripping):
     """Leaves no trace of the graph that reads."""
 
 
+class Unlisted(RaftdSaver):
+    alist = BaseCheckpointSaver.alist
+
+
 def chain(**nodes):
     return StateGraph(MessagesState).add_sequence(list(nodes.items())).add_edge(START, next(iter(nodes)))
 
@@ -52,7 +57,11 @@ class Shop:
             self.fail_once("call")
             return await inner.ainvoke(state, **breakpoints)
 
-        outer = chain(inner=inner if place == "node" else call)
+        async def hide(state):
+            return await hidden[0](state)
+
+        hidden = [call]
+        outer = chain(inner={"node": inner, "hidden": hide}.get(place, call))
         self.graph = builder.compile(saver, **breakpoints) if place == "root" else outer.compile(saver)
 
     def fail_once(self, place):
@@ -101,7 +110,7 @@ def in_loop(test):
     return wraps(test)(lambda **fixtures: asyncio.run(test(**fixtures)))
 
 
-@pytest.mark.parametrize("saver", [RaftdSaver, InTask, Stripping, Opaque])
+@pytest.mark.parametrize("saver", [RaftdSaver, InTask, Stripping, Opaque, Unlisted])
 @pytest.mark.parametrize(("breakpoints", "durability"), [(BEFORE, "sync"), (AFTER, "sync"), (AFTER, "exit")])
 @pytest.mark.parametrize("place", PLACES)
 @in_loop
@@ -180,6 +189,94 @@ async def test_a_repeated_click_does_not_pass_the_next_breakpoint(node, place):
         second = await shop.click(first)
         assert not shop.paid
         await shop.click(second)
+
+
+@pytest.mark.parametrize("place", [*PLACES, "hidden"])
+@in_loop
+async def test_a_saver_without_alist_passes_only_the_decided_breakpoint(node, place):
+    async with shop_at(node, place, {"interrupt_before": ["plan", "pay"]}, ["7"], Unlisted) as shop:
+        old, first = await shop.ask("5"), await shop.ask("7")
+        await shop.click(old)
+        await shop.click(first, dies_at="end")
+        second = await shop.click(first)
+        assert not shop.paid
+        await shop.click(second)
+
+
+@pytest.mark.parametrize("input", [None, Command(resume={})])
+@pytest.mark.parametrize("place", ["root", "called"])
+@pytest.mark.ci
+@in_loop
+async def test_a_decision_with_a_label_passes_one_breakpoint(node, place, input):
+    async with shop_at(node, place, {"interrupt_before": ["plan", "pay"]}, ["5"]) as shop:
+        await shop.ask("5")
+        for name in "after-review", "after-review-2":
+            assert not shop.paid
+            await shop.replies.resume(name)
+            await shop.job(name, input, dies_at="end")
+            await shop.job(name, input)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_deleted"), [("five", "seven", False), ("reply-5", "reply-7", True), ("abc-5", "7", True)]
+)
+@pytest.mark.ci
+@in_loop
+async def test_the_id_of_an_expired_reply_is_no_label(node, old, new, is_deleted):
+    async with shop_at(node, "root", BEFORE, []) as shop:
+        click = await shop.ask(old)
+        await shop.expire(old)
+        if is_deleted:
+            await shop.graph.checkpointer.adelete_thread(str(shop.config["configurable"]["thread_id"]))
+        await shop.ask(new)
+        await shop.click(click)
+        await shop.job((await shop.replies.resume(uuid4().hex)).id, Command(resume={}))
+
+
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.ci
+@in_loop
+async def test_answers_may_be_named_after_the_paused_reply(node, place, random):
+    async with shop_at(node, place, {}, ["5"]) as shop:
+        shop.questions = ["Sure?"] * 3
+        id = await shop.ask(paused := "5")
+        for answer in "abc":
+            if random.random() < 0.5:
+                await shop.expire(paused)
+            command = Command(resume=random.choice([answer, {id: answer}]))
+            paused = (await shop.replies.resume(f"after-{paused}")).id
+            await shop.job(paused, command, dies_at="end")
+            id = await shop.job(paused, command)
+        assert shop.answers == list("abc")
+
+
+@in_loop
+async def test_an_answer_counts_if_its_id_or_its_name_is_current(node):
+    async with shop_at(node, "root", {}, ["7"]) as shop:
+        shop.questions = ["Sure?"] * 2
+        await shop.ask("5")
+        id = await shop.ask("7")
+        for name, value in ("after-5", "late"), ("after-0", {id: "a"}), ("after-after-0", "b"):
+            await shop.job((await shop.replies.resume(name)).id, Command(resume=value))
+        assert shop.answers == ["a", "b"]
+
+
+@pytest.mark.parametrize(
+    ("show_result", "own", "texts"), [("if_empty", "", ["Hi"]), ("if_empty", "Own", ["Own"]), ("never", "", [])]
+)
+@pytest.mark.ci
+@in_loop
+async def test_a_stored_answer_precedes_the_interrupt(node, show_result, own, texts):
+    update = {"messages": [("assistant", "Note"), ("assistant", "Hi")]}
+    async with shop_at(node, "root", {}, []) as shop:
+        shop.graph = chain(answer=lambda _: update, wait=lambda _: interrupt("Next?")).compile(shop.graph.checkpointer)
+        await shop.ask("5", dies_at="end")
+        async with shop.replies.reply("5", lease_ttl=LONG) as reply:
+            await stream_reply(reply, shop.graph, None, shop.config, show_result=show_result)
+            if own:
+                await reply.write(own)
+        *parts, pause = (await shown(reply))[0]
+        assert (parts, pause["type"]) == (texts, "interrupt")
 
 
 @in_loop

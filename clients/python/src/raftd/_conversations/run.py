@@ -42,6 +42,8 @@ class Run:
         """The indexes of the output's entries. The job and its tools may write others."""
         self._if_empty: list[Item] = []
         """The output if the job ends without text."""
+        self._pauses: Sequence[Activity] = ()
+        """Those that wait for the end of the job, since they follow its text."""
         self._pending: list[Pending] = []
         self._is_delivering = False
 
@@ -50,10 +52,10 @@ class Run:
         self.notes |= notes
         await self.writer._set({"notes": dict(self.notes)})
 
-    async def note_of(self, reply: str, name: str) -> Any:
+    async def notes_of(self, reply: str) -> dict[str, Any] | None:
         """Of another reply of the conversation. None once that has expired."""
         info = await self._transport.run(Log(self._transport.cluster, f"{self._log.chat.name}/{reply}").info())
-        return ((info and info.state) or {}).get("notes", {}).get(name)
+        return None if info is None else dict((info.state or {}).get("notes", {}))
 
     # Input
 
@@ -131,16 +133,25 @@ class Run:
         self._output.reconcile(stored)
         await self._write()
 
-    async def finish(self, items: Sequence[Item], *result: str) -> None:
+    async def finish(self, items: Sequence[Item], *result: str, pauses: Sequence[Activity] = ()) -> None:
         """Like `reconcile`. `result` is an answer that no model has addressed to the user, such as a tool's."""
-        await self.reconcile([*items, *result] if self.show_result == "always" else items)
         if self.show_result == "if_empty" and any(result):
             # The job may still write its own version of the result.
             self._if_empty = [*items, *result]
+            await self.reconcile(items)
+            if pauses and not await self._has_text():
+                self._pauses = pauses
+                return
+        await self.reconcile([*items, *(result if self.show_result == "always" else ()), *pauses])
 
     async def before_completion(self) -> None:
-        if self._if_empty and not text_of(await self._stored()).strip():
+        if self._if_empty and not await self._has_text():
             await self.reconcile(self._if_empty)
+        for each in self._pauses:
+            await self.add(each)
+
+    async def _has_text(self) -> bool:
+        return bool(text_of(await self._stored()).strip())
 
     async def _stored(self) -> list[Entry]:
         await self.writer.flush()

@@ -70,9 +70,10 @@ async def stream_reply(
         elif run.is_rerun and attempt.continues:
             await answer.begin(state)
         cluster = reply._transport.cluster
-        guard = settings[GUARD] = Guard(graph, options, thread, lease, cluster, run.is_rerun, inputs.undecided)
+        guard = Guard(graph, options, thread, lease, cluster, run.is_rerun, inputs.undecided, inputs.unlisted)
+        settings[GUARD] = guard
         config = {**config, "configurable": settings, "metadata": {**config.get("metadata", {}), REPLY: reply.id}}
-        if inputs.undecided:
+        if inputs.undecided or inputs.unlisted:
             config = merge_configs(config, {"callbacks": [Calls()]})
         # By default a step runs while the previous checkpoint is written, and a rerun would repeat both.
         is_durable = options.setdefault("durability", "sync") == "sync"

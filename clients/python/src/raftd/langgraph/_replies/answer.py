@@ -87,14 +87,15 @@ class Answer:
         final = [each for each in _public(added) if not self._reveals(each.item, private)]
         result = [] if state.tasks else messages.direct_answers(added, _direct_tools(self._graph))
         if self._run.show_result != "always":
-            if not state.tasks:
+            # A breakpoint may follow any step, but `interrupt()` addresses a person.
+            if not state.tasks or any(each["id"] for each in pauses):
                 # Earlier messages may be notes or examples for a model.
                 last = [each for each in added if isinstance(messages.parsed(each), AIMessage | ToolMessage)][-1:]
                 result += [each.item for each in _public(last) if isinstance(each.item, str) and each in final]
             final = [each for each in final if self._was_shown(each, final)]
         if not self._only_stored:
             final = _with_unstored(final, [each for each in self._shown if not has_failed(each.model_call)])
-        await self._run.finish([*(each.item for each in final), *pauses], *result)
+        await self._run.finish([each.item for each in final], *result, pauses=pauses)
 
     def _was_shown(self, stored: Shown, final: list[Shown]) -> bool:
         """Whether readers have received a version of it. A call is an example only if it comes with its result."""

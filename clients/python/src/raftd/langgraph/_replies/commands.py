@@ -69,6 +69,11 @@ def names_interrupts(command: Any) -> bool:
     return isinstance(value := command and command.resume, dict) and all(map(INTERRUPT_ID.fullmatch, map(str, value)))
 
 
+def is_for_interrupt(run: Run, command: Any) -> bool:
+    """An empty dict decides a breakpoint, unless the reply is named after an interrupt."""
+    return names_interrupts(command) and bool(command.resume or INTERRUPT_ID.fullmatch(run.decides or ""))
+
+
 def answers_of(run: Run, command: Any, first: Progress) -> dict[str, Any] | None:
     """The resume values by the id of their interrupt. None if that is unknown, as after `update_state`."""
     value, waiting = command.resume, first["waiting"]

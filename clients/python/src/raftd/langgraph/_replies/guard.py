@@ -5,7 +5,8 @@ reads from the saver, so the saver calls the guard in the run's config."""
 
 from collections.abc import Callable, Mapping
 from contextvars import Context, ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from re import Pattern
 from typing import Any, NoReturn
 
 from langchain_core.callbacks import BaseCallbackHandler
@@ -58,7 +59,11 @@ class Guard:
     is_rerun: bool
     undecided: set[str]
     """The ids of the checkpoints at which the run may pass no breakpoint."""
+    unlisted: Pattern[str] | None
+    """If the saver cannot list all of those: matches the replies that have written them."""
     error: Exception | None = None
+    _loaded: set[str] = field(default_factory=set)
+    """The namespaces in which this attempt may have written."""
 
     def __deepcopy__(self, _: Any) -> "Guard":
         return self
@@ -72,9 +77,13 @@ class Guard:
                 _pause_at_breakpoint(self.graph, self.options, saved, previous)
 
     def load(self, config: RunnableConfig, settings: Mapping[str, Any], read: Read) -> Steps[CheckpointTuple | None]:
+        namespace = config["configurable"].get("checkpoint_ns", "")
+        is_first = namespace not in self._loaded
+        self._loaded.add(namespace)
         if (saved := (yield from read(config))) is None:
             return None
-        namespace = saved.config["configurable"]["checkpoint_ns"]
+        if is_first and self.unlisted and self.unlisted.fullmatch(str(saved.metadata.get(REPLY))):
+            self.undecided.add(saved.checkpoint["id"])
         graph = self._declared(namespace)
         if saved.checkpoint["id"] in self.undecided and _may_wait(saved) and graph is not self.graph:
             if (call := {"self": graph} if graph else Calls.reading(config)) is None:

@@ -1,12 +1,13 @@
 """Decides what an attempt passes to the graph.
 
 The first attempt notes the checkpoint at which it begins as `base`, the keys of other messages that are not part of
-its answer as `known`, and a command's `progress`."""
+its answer as `known`, and a command's `progress` or that it `asks` a question."""
 
 from collections.abc import Mapping
 from copy import copy
 from dataclasses import replace
 from hashlib import sha256
+from re import Pattern
 from typing import Any, NamedTuple
 
 from langchain_core.runnables import RunnableConfig
@@ -17,6 +18,7 @@ from ..._pending import Pending, merged
 from .._saver import nothing_to_resume
 from . import commands, decisions, messages
 from .guard import REPLY
+from .history import History
 
 
 class Attempt(NamedTuple):
@@ -50,8 +52,11 @@ class Inputs:
         self._state = state
         self._thread: str = state.config["configurable"]["thread_id"]
         self._latest: str | None = state.config["configurable"].get("checkpoint_id")
+        self._history = History(graph, state)
         self.undecided: set[str] = set()
         """See `Guard.undecided`."""
+        self.unlisted: Pattern[str] | None = None
+        """See `Guard.unlisted`."""
 
     async def attempt(self, input: Any, checkpoint: str | None) -> Attempt:
         run = self._run
@@ -59,7 +64,8 @@ class Inputs:
         has_checkpoint = run.is_rerun and (self._state.metadata or {}).get(REPLY) == run.id
         newest = None
         if run.is_rerun or run.decides:
-            self.undecided, newest = await decisions.newest_checkpoints(self._graph, self._state, run)
+            self.undecided, newest = await decisions.newest_checkpoints(self._history, run)
+            self.unlisted = None if self._history.is_complete else decisions.attempts_of(run)
         if "base" not in run.notes and (has_checkpoint or run.start[1] != position_of(self._state)[1]):
             # Release 0.7 has begun the reply.
             known = messages.keys(messages.listed(self._state.values)[: run.start[0]])
@@ -70,10 +76,13 @@ class Inputs:
         pending = [each for each in pending if not checkpoint or checkpoint == self._latest or each.reply == run.id]
         if _continues(input) and all(each.is_partial for each in pending):
             await run.deliver(run.id, [])
-            if checkpoint in (None, self._latest) and await decisions.is_outdated(run, newest):
-                return Attempt(None, None, messages.keys(messages.of_state(self._state)), has_work=False)
+            if checkpoint in (None, self._latest) and await decisions.is_outdated(run, self._history, newest):
+                if not self._answers_by_id(input):
+                    return Attempt(None, None, messages.keys(messages.of_state(self._state)), has_work=False)
+                await self._keep_breakpoints()
             return await self._continuation(input, checkpoint)
         self.undecided.clear()
+        self.unlisted = None
         return await self._question(None if _continues(input) else input, checkpoint, pending)
 
     async def _continuation(self, command: Any, checkpoint: str | None) -> Attempt:
@@ -84,10 +93,8 @@ class Inputs:
             raise nothing_to_resume(self._thread)
         now = command and await commands.progress_of(self._graph, state)
         answers = command and commands.answers_of(run, command, run.notes.get("progress") or now)
-        if not answers and commands.names_interrupts(command) and state is self._state:
-            # The answer to an earlier interrupt decides no breakpoint.
-            step = await commands.unfinished_step(self._graph, state)
-            self.undecided |= {each.checkpoint["id"] for each in step if each.metadata.get("source") == "loop"}
+        if not answers and commands.is_for_interrupt(run, command) and state is self._state:
+            await self._keep_breakpoints()
         if "base" not in run.notes:
             base = checkpoint or self._latest
             stored = messages.keys(await self._messages_at(base))
@@ -105,6 +112,17 @@ class Inputs:
             return Attempt(rest, checkpoint, known)
         return Attempt(rest, None, known, rest is not None or self._has_work(answers or {}))
 
+    def _answers_by_id(self, command: Any) -> bool:
+        """Whether it names an interrupt that was pending at the first attempt."""
+        first = self._run.notes.get("progress")
+        waiting = first["waiting"] if first else [each.id for each in self._state.interrupts]
+        return commands.names_interrupts(command) and any(id in command.resume for id in waiting)
+
+    async def _keep_breakpoints(self) -> None:
+        """The answer to an earlier interrupt decides no breakpoint."""
+        step = await commands.unfinished_step(self._graph, self._state)
+        self.undecided |= {each.checkpoint["id"] for each in step if each.metadata.get("source") == "loop"}
+
     async def _question(self, input: Any, checkpoint: str | None, pending: list[Pending]) -> Attempt:
         run, base = self._run, checkpoint or self._latest
         stored = await self._messages_at(base)
@@ -121,7 +139,7 @@ class Inputs:
             turn = messages.after_last_question(stored)
             unfinished = [] if checkpoint else await self._unfinished_step(stored)
             added = messages.without(messages.with_all_results(turn + unfinished + added), messages.keys(turn))
-        await run.remember(base=base, known=messages.keys(messages.without(added, messages.keys(given))))
+        await run.remember(base=base, known=messages.keys(messages.without(added, messages.keys(given))), asks=True)
         if pending:
             await run.deliver(run.id, pending)
         known = messages.keys(stored + added)
@@ -157,8 +175,7 @@ class Inputs:
         return messages.listed((await self._graph.aget_state(address(self._thread, checkpoint))).values)
 
     async def _count_stored(self, reply: str, delivered: list[Pending]) -> int:
-        found = self._graph.checkpointer.alist(address(self._thread), filter={REPLY: reply}, limit=1)
-        return len(delivered) if [each async for each in found] else 0
+        return len(delivered) if await self._history.has_reply(reply) else 0
 
     async def _last_answers(self) -> list[str] | None:
         if (self._state.metadata or {}).get("source") == "update" and (parent := self._state.parent_config):
