@@ -2,6 +2,7 @@
 
 import asyncio
 from dataclasses import replace
+from itertools import product
 from uuid import uuid4
 
 import pytest
@@ -143,10 +144,32 @@ def test_a_pause_that_is_not_evident_during_its_write_is_stored(node, blind, mon
     with_node(node, test)
 
 
-@pytest.fixture(params=["renamed", "in another task"])
-def hidden_caller(request, monkeypatch):
-    """An untested release whose frames the store does not recognize."""
+@pytest.fixture
+def untested(monkeypatch):
     monkeypatch.setitem(TESTED, "openai-agents", ("0.1.0", "0.2.0"))
+    monkeypatch.setattr("raftd.openai_agents._callers._results", {})
+
+
+def test_another_version_number_alone_rejects_no_call(node, untested):
+    async def test(client):
+        output = {"type": "function_call_output", "call_id": "1", "output": "imported"}
+        for limit, count in product([None, 1, 2, 3], [1, 2]):
+            store = RaftdSession(client, str(uuid4()))
+            session = EncryptedSession("chat", store, "a key")
+            agent = Agent(name="clerk", model=ScriptedModel([[assistant_message("Hello")]]))
+            questions = [{"role": "user", "content": f"Hi {each}"} for each in range(count)]
+            await Runner.run(agent, questions, session=session, run_config={"session_settings": {"limit": limit}})
+            assert "payload" in await asyncio.create_task(store.pop_item())
+            assert await session.get_items() == questions
+        await asyncio.create_task(store.add_items([output]))
+        assert await store.get_items(1) == [output]
+
+    with_node(node, test)
+
+
+@pytest.fixture(params=["renamed", "in another task"])
+def hidden_caller(request, monkeypatch, untested):
+    """An untested release whose frames the store does not recognize."""
     if request.param == "renamed":
         monkeypatch.setattr("raftd.openai_agents._internals.ENCRYPTION", "moved")
         monkeypatch.setattr("raftd.openai_agents._internals.is_resumed_run", lambda: False)

@@ -1,6 +1,7 @@
 """All that the adapter uses of the SDK beyond its public API. Nothing private is looked up during the import."""
 
 from contextlib import suppress
+from itertools import islice
 from types import FrameType
 from typing import Any
 
@@ -121,6 +122,13 @@ def is_caller_known() -> bool:
     packages = [name for frame in call_stack() if (name := module_of(frame).partition(".")[0]) != "raftd"]
     is_application = bool(packages) and packages[0] != "asyncio" and "agents" not in packages
     return is_application or is_tested(PACKAGE)
+
+
+def is_caller_hidden(store: object, base: type, method: str) -> bool:
+    """Whether a subclass overrides the method, and has moved this call to another task."""
+    callers = (each for each in call_stack() if not module_of(each).startswith("raftd."))
+    is_task = all(module_of(each).startswith("asyncio.") for each in islice(callers, 1))
+    return is_task and getattr(type(store), method) is not getattr(base, method)
 
 
 def _compacts(frame: FrameType) -> bool:

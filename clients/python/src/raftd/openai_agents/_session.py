@@ -25,6 +25,7 @@ from .._lease import Claim
 from .._session_writes import changed
 from .._sessions import Entry, data_of, is_message
 from .._stages import StagingUnsupported
+from . import _callers as callers
 from . import _internals as internals
 from ._basis import Basis
 from ._items import orphans, question
@@ -141,7 +142,8 @@ class RaftdSession(GuardedAdapter, SessionABC):
         elif items and internals.is_resumed_run():
             await self._mutate(lambda log: _append_resumed(log, items))
         elif items and self._may_resume(items) and not internals.is_caller_known():
-            await self._mutate(lambda log: _append_resumed(log, items, is_certain=False))
+            is_hidden = internals.is_caller_hidden(self, RaftdSession, "add_items")
+            await self._mutate(lambda log: _append_unrecognized(log, items, is_hidden))
         elif items:
             await self._mutate(lambda log: log.write(append=items))
 
@@ -153,6 +155,12 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
         cipher = internals.calling_cipher()
         is_known = cipher or internals.is_caller_known()
+        is_hidden = internals.is_caller_hidden(self, RaftdSession, "pop_item")
+
+        async def pop(log: Conversation) -> Entry | None:
+            nonlocal is_known
+            is_known = is_known or (not is_hidden and await callers.recognizes_pops())
+            return await log.pop(check)
 
         def check(entry: Entry) -> None:
             match entry.data:
@@ -161,7 +169,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
                 case {"__enc__": _} if not is_known:
                     raise unsupported(internals.PACKAGE, f"session {self.name} cannot check the key of this pop")
 
-        entry = await self._mutate(lambda log: log.pop(check))
+        entry = await self._mutate(pop)
         return None if entry is None else entry.data
 
     async def clear_session(self) -> None:
@@ -276,6 +284,13 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
 
 internals.install_hooks(RaftdSession)
+
+
+async def _append_unrecognized(log: Conversation, items: list[Any], is_hidden: bool) -> None:
+    if not is_hidden and await callers.recognizes_resumed_runs(is_encrypted=not orphans(items)):
+        await log.write(append=items)
+    else:
+        await _append_resumed(log, items, is_certain=False)
 
 
 async def _append_resumed(log: Conversation, items: list[Any], is_certain: bool = True) -> None:
