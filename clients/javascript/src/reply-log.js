@@ -6,10 +6,12 @@
 
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { encodeEntry } from "./entries.js";
-import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter } from "./errors.js";
+import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter, Unavailable } from "./errors.js";
 import { stringify } from "./json.js";
 import { nextHolder } from "./lease.js";
 import { partialEntry, pointerTtl, settling } from "./pending.js";
+import { IMPOSSIBLE_REVISION } from "./reply-pieces.js";
+import { uniqueId } from "./runtime.js";
 import { segment } from "./wire.js";
 
 /** @typedef {"open" | "complete" | "stopped" | "superseded" | "failed" | "gone"} ReplyStatus */
@@ -53,22 +55,59 @@ export class ReplyLog {
    * @param {Integer | "*" | undefined} guard
    */
   async start(question, state, ttl, guard) {
+    let hasLog = false;
+    const withdraw = async () => hasLog && await this.#withdraw().catch(() => {});
     const conflict = await retryOnMismatch(async () => {
       const chat = await this.#head();
       // In this order: while the log is open, only the pointer shows an earlier attempt's success.
       const info = await this.log.info();
       if (pointerOf(chat.state) === this.id || info?.closed) return null;
       if (guard === "*" ? !chat.revision : String(guard ?? chat.revision) !== String(chat.revision)) return chat;
+      const changes = this.storesMessage ? question : await this.#withPendingTtl(question, chat, state, ttl);
+      const write = { ...changes, set: { ...changes.set, reply: this.id } };
+      if (pointerOf(chat.state)) await this.#checkWrite(write);
       if (!info) await this.log.write({ set: state, ttl, ifRevision: 0 });
-      const ifRevision = await this.#supersede(chat);
-      const write = this.storesMessage ? question : await this.#withPendingTtl(question, chat, state, ttl);
-      await this.chat.write({ ...write, set: { ...write.set, reply: this.id }, ifRevision });
+      else if (!hasLog && !info.writer) await this.#countStarts(info, 1);
+      hasLog = true;
+      await this.chat.write({ ...write, ifRevision: await this.#supersede(chat) });
       return null;
+    }).catch(async (error) => {
+      if (!(error instanceof Unavailable || error?.outcomeUnknown)) await withdraw();
+      throw error;
     });
     if (!conflict) return;
+    await withdraw();
     const problem = conflict.revision ? `is at revision ${conflict.revision} now` : "does not exist";
     const message = `start reply ${this.log.name}: the conversation ${problem}. Nothing was stored: read it again.`;
     throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: conflict.revision });
+  }
+
+  /**
+   * Changes nothing, and throws what the write would, except for its condition and --max-session-size.
+   * @param {import("./reply.js").Question} write
+   */
+  async #checkWrite(write) {
+    await this.chat.write({ ...write, ifRevision: IMPOSSIBLE_REVISION })
+      .catch((error) => isMismatch(error) || Promise.reject(error));
+    // Nodes check the state's size before they look for the stage.
+    const staged = { id: await uniqueId(), count: 0 };
+    await this.chat._writeEncoded([], { set: write.set, unset: write.unset }, { staged })
+      .catch((error) => error instanceof Conflict || Promise.reject(error));
+  }
+
+  /** Deletes the log after a rejected start, unless another start relies on it. */
+  async #withdraw() {
+    await retryOnMismatch(async () => {
+      const info = await this.log.info();
+      if (info && !info.closed && !await this.isCurrent()) await this.#countStarts(info, -1);
+    });
+  }
+
+  /** @param {SessionInfo} info @param {number} change */
+  async #countStarts(info, change) {
+    const starts = (info.state?.starts ?? 1) + change;
+    const ifRevision = info.revision ?? 0;
+    await (starts > 0 ? this.log.write({ set: { starts }, ifRevision }) : this.log.delete({ ifRevision }));
   }
 
   /**

@@ -7,7 +7,7 @@ import { isTooLarge } from "./staging.js";
 
 /** A piece up to this size is assumed to fit one write. */
 const UNCHECKED_BYTES = 32 << 10;
-const IMPOSSIBLE_REVISION = 2n ** 62n;
+export const IMPOSSIBLE_REVISION = 2n ** 62n;
 const utf8 = new TextEncoder();
 
 export class Pieces {

@@ -11,7 +11,7 @@ from .. import _session_views as views
 from .. import _session_writes as writes
 from .. import _sessions as sessions
 from .._cluster import Cluster
-from .._errors import Forbidden, InvalidRequest, RaftdError, SessionChanged
+from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged
 from .._lease import Claim
 from .._messages import Answer, Call
 from .._session_views import PAGE_ENTRIES, KnownIds, SessionContents, View
@@ -154,6 +154,29 @@ class Log:
         except RaftdError as error:
             if isinstance(error, InvalidRequest) and is_too_large(error):
                 raise
+
+    def check_write(self, change: Write) -> Steps[None]:
+        """Changes nothing, and raises what `write` would, except for its condition and --max-session-size."""
+        yield from self._check_request(change)
+        # Nodes check the state's size before they look for the stage.
+        state = Write(set=change.set, unset=change.unset, stage=Stage(self.name, 0).id)
+        with suppress(StaleStage, LogClosed, LogHasWriter):
+            yield replace(writes.write(self.name, state.body), needs_key=False)
+
+    def _check_request(self, change: Write) -> Steps[None]:
+        """Entries that `write` would stage are checked in parts."""
+        if len(change.append) <= MAX_ENTRIES:
+            try:
+                with suppress(SessionChanged):
+                    yield writes.size_probe(self.name, change.body)
+                return
+            except InvalidRequest as error:
+                if not is_too_large(error) or len(change.append) < 2:
+                    raise
+        middle = len(change.append) // 2
+        for part in change.append[:middle], change.append[middle:]:
+            yield from self._check_request(Write(append=part))
+        yield from self._check_request(replace(change, append=()))
 
     def delete_attached(self) -> Steps[None]:
         """Deletes the replies and the paused run of a conversation. Most logs have none, which costs no write."""

@@ -14,7 +14,7 @@ from .. import _pending as pending
 from .. import _pieces as pieces
 from .. import _replies as replies
 from .. import _session_writes as writes
-from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, SessionChanged
+from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged, Unavailable
 from .._lease import Lease
 from .._pending import PENDING_TTL, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
@@ -52,6 +52,7 @@ class ReplyLog:
             if question.ttl is not UNSET and question.ttl is not None and not question.ttl >= 1:
                 raise ValueError(f"ttl must be at least 1 second, or None, not {question.ttl}")
             question.append = [framework.entry(self.id, each) for each in question.append]
+            state = state | {"asks": True} if question.append else state
             size = max(map(pending.stored_size, writes.encoded(question.append)), default=0)
             if size > pieces.UNCHECKED_BYTES:
                 yield from self.chat.check_size(pieces.entry_of(" " * size))
@@ -63,31 +64,59 @@ class ReplyLog:
         subject = f"start reply {self.log.name}"
         question = replace(question, set={**question.set, POINTER: self.id})
         retries = Retries(self.chat.cluster, subject)
-        while True:
-            chat = yield from self.chat.read(last=1)
-            # In this order: while the log is open, only the pointer shows an earlier attempt's success.
-            info = yield from self.log.info()
-            if replies.pointer_of(chat.state) == self.id or (info and info.closed):
-                return
-            if if_revision not in (None, chat.revision) or (if_exists and not chat.revision):
-                raise writes.changed(subject, chat.revision or None)
+        has_log = False
+        try:
+            while True:
+                chat = yield from self.chat.read(last=1)
+                current = replies.pointer_of(chat.state)
+                # In this order: while the log is open, only the pointer shows an earlier attempt's success.
+                info = yield from self.log.info()
+                if current == self.id or (info and info.closed):
+                    return
+                if if_revision not in (None, chat.revision) or (if_exists and not chat.revision):
+                    raise writes.changed(subject, chat.revision or None)
+                write = yield from self._with_ttl(question, chat, state["keep_partial"], ttl)
+                if current:
+                    yield from self.chat.check_write(write)
+                with suppress(SessionChanged):
+                    if info is None:
+                        yield from self.log.write(Write(set=state, ttl=ttl), 0)
+                    elif not has_log and not info.writer:
+                        yield from self.log.write(Write(set={"starts": _starts(info) + 1}), info.revision)
+                    has_log = True
+                    revision = yield from self._supersede(chat)
+                    # Superseding may add a pending message, so it takes another round.
+                    if not (self.framework and current):
+                        yield from self.chat.write(write, revision)
+                        return
+                    if_revision = None if if_revision is None else revision
+                yield retries.pause()
+        except Exception as error:
+            if has_log and not isinstance(error, Unavailable) and not getattr(error, "outcome_unknown", False):
+                # RuntimeError: the client is closed.
+                with suppress(RaftdError, RuntimeError):
+                    yield from self._withdraw()
+            raise
+
+    def _withdraw(self) -> Steps[None]:
+        """Deletes the log after a rejected start, unless another start relies on it."""
+        retries = Retries(self.chat.cluster, f"withdraw reply {self.log.name}")
+        while (info := (yield from self.log.info())) and not (info.closed or (yield from self.is_current())):
             with suppress(SessionChanged):
-                if info is None:
-                    yield from self.log.write(Write(set=state, ttl=ttl), 0)
-                revision = yield from self._supersede(chat)
-                if not self.framework:
-                    yield from self.chat.write(question, revision)
-                    return
-                # Superseding may add a pending message, so it takes another round.
-                if replies.pointer_of(chat.state) is None:
-                    write = question
-                    if question.append or chat.entries or state["keep_partial"]:
-                        pending_ttl = yield from self._pending_ttl(question.ttl, self.framework, chat)
-                        write = replace(question, set={**question.set, PENDING_TTL: pending_ttl})
-                    yield from self.chat.write(pending.starting(write, chat, ttl), revision)
-                    return
-                if_revision = None if if_revision is None else revision
+                if others := _starts(info) - 1:
+                    yield from self.log.write(Write(set={"starts": others}), info.revision)
+                else:
+                    yield writes.delete(self.log.name, info.revision)
+                return
             yield retries.pause()
+
+    def _with_ttl(self, question: Write, chat: SessionContents, keeps_partial: bool, ttl: float) -> Steps[Write]:
+        if not self.framework:
+            return question
+        if question.append or chat.entries or keeps_partial:
+            pending_ttl = yield from self._pending_ttl(question.ttl, self.framework, chat)
+            question = replace(question, set={**question.set, PENDING_TTL: pending_ttl})
+        return pending.starting(question, chat, ttl)
 
     def _pending_ttl(
         self, given: float | None | Unset, framework: Framework, chat: SessionContents
@@ -237,6 +266,10 @@ def current_id(chat: Log, conversation: str, framework: Framework | None) -> Ste
         if (yield from reply.review((yield from reply.log.info()))).status == "open":
             return id
     return None
+
+
+def _starts(log: SessionInfo) -> int:
+    return int((log.state or {}).get("starts", 1))
 
 
 def _last_id(chat: SessionContents) -> str | None:
