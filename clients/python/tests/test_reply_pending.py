@@ -7,7 +7,7 @@ from uuid import uuid4
 
 import pytest
 from javascript_actor import EVENTS, javascript
-from raftd import AsyncClient, InvalidRequest, LeaseLost, ReplyEnded
+from raftd import AsyncClient, Conflict, InvalidRequest, LeaseLost, ReplyEnded
 from raftd._conversations.conversations import Conversations
 from raftd._conversations.run import framework_run
 from replies import LONG, shown
@@ -234,6 +234,34 @@ async def test_a_decision_supersedes_no_question(url, monkeypatch):
         assert await chat.replies.resume("call") is None
         await chat.job("a")
         assert await chat.history() == ["a?", "a:!"]
+
+
+@pytest.mark.parametrize("open_reply", ["decides", "has paused", "unknown"])
+@asynchronous
+async def test_a_decision_waits_for_an_open_reply_or_raises(url, monkeypatch, open_reply):
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0)
+
+    async def click(id):
+        await chat.job((await chat.replies.resume(id, wait=LONG)).id)
+
+    async with AsyncClient(url) as client, asyncio.TaskGroup() as clicks:
+        chat = Chat(client)
+        if open_reply == "decides":
+            await chat.replies.resume("a")
+        else:
+            await chat.reply("a").start(append=["a?"] if open_reply == "has paused" else [])
+        others = "" if open_reply == "unknown" else "bcd"
+        async with chat.reply("a") as reply, framework_run(reply, None, 0) as run:
+            if open_reply == "has paused":
+                await run.deliver(0, await run.pending(None, None))
+                await run.add({"type": "interrupt", "id": None})
+                await run.writer.flush()
+            waiting = [clicks.create_task(click(id)) for id in others]
+            for wait in 0, 0.01:
+                with pytest.raises(Conflict, match="reply a is still open"):
+                    await chat.replies.resume("e", wait=wait)
+        await asyncio.gather(*waiting, click("e"))
+        assert sorted(await chat.history()) == [f"{id}:!" for id in others + "e"]
 
 
 @pytest.mark.debian("nodejs")

@@ -7,7 +7,8 @@
 | `CHAT/@raftd/replies/ID` | text as strings, activity as objects, and last a custom message with the id `message` |
 
 The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
-`notes`, the id that it `decides`, and `rejected` if the conversation did not accept the message.
+`notes`, the id that it `decides` or that it `asks` a pending question, and `rejected` if the conversation did not
+accept the message. `starts` counts the calls of `start` that may rely on the log, if there have been several.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
 
@@ -124,6 +125,11 @@ def tool_call(name: str | None, call_id: str | None) -> dict[str, Any]:
 
 def approval(name: str | None, call_id: str | None) -> dict[str, Any]:
     return {"type": "approval", "name": name, "call_id": call_id}
+
+
+def is_pause(piece: Any, decided: str) -> bool:
+    """Whether it is an adapter's request for any decision, or an activity that names this one."""
+    return isinstance(piece, dict) and (piece.get("type") in ("approval", "interrupt") or decided in piece.values())
 
 
 def tool_result(call_id: str | None, is_error: bool) -> dict[str, Any]:

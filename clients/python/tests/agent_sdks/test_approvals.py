@@ -14,7 +14,7 @@ from agents.testing import ModelStep, ScriptedModel, assistant_message, function
 from cryptography.fernet import Fernet
 from framework_replies import Framework
 from guide import REPOSITORY
-from raftd import NotFound, Put, SessionChanged
+from raftd import Conflict, NotFound, Put, SessionChanged
 from raftd.openai_agents import (
     PendingApproval,
     RaftdSession,
@@ -244,6 +244,21 @@ def test_a_decision_supersedes_a_dead_job_that_has_asked_for_it(node, monkeypatc
     async def test(client):
         shop = Shop(client)
         await crash(await shop.stalled_job("ask", "after the run"))
+        await shop.approve_all()
+        assert shop.mails == 1
+
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    with_node(node, test)
+
+
+def test_a_pending_call_is_not_reported_as_decided_during_another_reply(node, monkeypatch):
+    async def test(client):
+        shop = Shop(client)
+        await shop.complete("ask")
+        other = await shop.replies.resume("c0")
+        with pytest.raises(Conflict, match="c0 is still open"):
+            await shop.approve_all()
+        await other.stop()
         await shop.approve_all()
         assert shop.mails == 1
 

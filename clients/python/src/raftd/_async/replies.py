@@ -6,8 +6,8 @@ from math import inf
 from typing import Any
 
 from .. import _replies as replies
-from .._arguments import list_of
-from .._errors import SessionChanged
+from .._arguments import check, list_of
+from .._errors import Conflict, SessionChanged
 from .._operations.log import Log
 from .._operations.reply_log import ReplyLog, current_id
 from .._operations.steps import Retries
@@ -47,12 +47,16 @@ class AsyncReplies:
         keep_partial: bool = False,
         timeout: float = 60.0,
         log_ttl: float = 3600.0,
+        wait: float = 30.0,
     ) -> AsyncReply | None:
         """Starts the reply that continues a paused run, without superseding another. `id` names what is decided, such
         as a tool call. A repeated call returns the same reply while that is open, and a new one if it did not complete.
 
-        Returns None if that reply is complete, a question is pending, or another reply stays open for 5 seconds. The
-        other arguments are those of `Reply.start`."""
+        Returns None if that reply is complete, or a newer question is pending or being answered. It waits up to `wait`
+        seconds for the reply that has paused and those of other decisions. Raises Conflict if another reply is still
+        open: call it again. The other arguments are those of `Reply.start`."""
+        check(wait=wait)
+        deadline = self._transport.cluster.clock() + wait
         state = replies.initial_state(keep_partial, timeout, log_ttl) | {"decides": id}
         write = Write(keys=list_of("keys", keys, Put | Delete, "Put or Delete"))
         reply = self.reply(id)
@@ -64,15 +68,19 @@ class AsyncReplies:
             while (status := await self._status(reply.id)) in replies.INCOMPLETE:
                 attempt += 1
                 reply = self.reply(f"{id}~{attempt}")
-            if status == "complete" or has_question(seen):
+            if status == "complete":
                 return None
-            if (current := replies.pointer_of(seen.state)) is None or current == reply.id:
+            if (current := replies.pointer_of(seen.state)) and current != reply.id:
+                if not await self._wait_for(current, id, has_question(seen), deadline):
+                    return None
+                retries.reset()
+            elif has_question(seen):
+                return None
+            else:
                 with suppress(SessionChanged):
                     await self._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False))
                     return reply
                 await self._transport.execute(retries.pause())
-            elif not await self._ends_soon(current):
-                return None
 
     async def pending(self) -> list[dict[str, Any]]:
         """Returns the questions and incomplete texts that wait for a job, oldest first. After a stop or a crash, the
@@ -84,11 +92,38 @@ class AsyncReplies:
         """Deletes the logs of all replies, pending messages and a paused run. A running job raises ReplyEnded."""
         await self._transport.run(Log(self._transport.cluster, self._conversation).delete_attached())
 
+    async def _wait_for(self, current: str, decided: str, is_question_pending: bool, deadline: float) -> bool:
+        """Waits for the end of the open reply. Returns False if that answers a newer question."""
+        clock = self._transport.cluster.clock
+        # The second round is for the rerun of a job, which shows its pause only after a while.
+        for limit in ENDING_SECONDS, 0.0:
+            log = await self._transport.run(self.reply(current)._log.log.read())
+            has_paused = any(replies.is_pause(entry.data, decided) for entry in log.entries)
+            is_same_run = has_paused or "decides" in log.state
+            if is_question_pending and not is_same_run:
+                return False
+            if await self._ends_within(current, min(inf if is_same_run else limit, deadline - clock())):
+                return True
+        if "asks" in log.state | log.state.get("notes", {}) and not is_same_run:
+            return False
+        raise self._busy(current)
+
+    def _busy(self, current: str) -> Conflict:
+        problem = f"reply {current} is still open, so the decision was not taken"
+        return Conflict(f"resume session {self._conversation}: {problem}. Retry after its end, or stop it.")
+
     async def _ends_soon(self, id: str) -> bool:
         """A decision may arrive before the end of the reply that has asked for it."""
-        async for _ in self.reply(id).events(duration=ENDING_SECONDS):
-            pass
+        return await self._ends_within(id, ENDING_SECONDS)
+
+    async def _ends_within(self, id: str, seconds: float) -> bool:
+        if seconds > 0:
+            async for _ in self.reply(id).events(duration=seconds):
+                pass
         return await self._status(id) != "open"
+
+    async def _is_decision(self, id: str) -> bool:
+        return "decides" in (await self._transport.run(self.reply(id)._log.log.read(last=1))).state
 
     async def _status(self, id: str) -> replies.ReplyStatus:
         return replies.outcome_of(await self._transport.run(self.reply(id)._log.log.info())).status

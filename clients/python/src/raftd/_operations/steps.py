@@ -61,6 +61,10 @@ class Retries:
     def __init__(self, cluster: Cluster, subject: str):
         self._cluster = cluster
         self._subject = subject
+        self.reset()
+
+    def reset(self) -> None:
+        """Call it after a wait that does not count towards the timeout."""
         self._deadline = inf
         self._backoff = 0.0
 

@@ -40,7 +40,9 @@ async def decide(
     if a call is not pending, was decided the other way, or a newer question exists. The model gets the `reason`.
 
     While the reply to an earlier decision is open, that reply is returned and takes this one too. Otherwise a reply
-    starts, with `reply_id` or a random id. `keys` are written with the decision. The rest is as in `Reply.start`."""
+    starts, with `reply_id` or a random id. `keys` are written with the decision. The rest is as in `Reply.start`.
+
+    Raises Conflict if the calls are pending, but a reply from `replies.resume` stays open for 5 seconds."""
     paused.check_unwrapped(session)
     wanted = checked(decisions, reason)
     keys = list_of("keys", keys, Put | Delete, "Put or Delete")
@@ -69,7 +71,10 @@ async def decide(
                 return replies.reply(current)
             if not wanted.keys() <= set(pending) or current not in (None, head.get("reply")):
                 if (await pointer.read(last=1, empty_if_absent=True)).revision == seen.revision:
-                    return None
+                    if not (current and wanted.keys() <= set(pending) and await replies._is_decision(current)):
+                        return None
+                    if not await replies._ends_soon(current):
+                        raise replies._busy(current)
             elif current is None or not await replies._ends_soon(current):
                 if reply.id == current or await replies._status(reply.id) not in ("open", "gone"):
                     raise ValueError(f"reply {reply.name}: it has had its run. Pass a new reply_id, or none.")
