@@ -15,6 +15,7 @@ from testbed.packages import require, require_debian
 from testbed.programs import REPOSITORY, Programs
 
 from .differential import calls, side
+from .differential.applications import APPLICATIONS
 from .differential.comparison import compare
 from .differential.conversations import GENERATORS, STYLES, program
 from .differential.corrections import CORRECTIONS
@@ -24,12 +25,24 @@ pytestmark = pytest.mark.nightly(job="differential")
 
 LAST_RELEASE = list(releases())[-1]
 SIZES = {"blocking": 50, "asyncio": 50, "javascript": 50, "openai": 200, "langgraph": 200, "adk": 200, "claude": 20}
+SIZES |= {"subclasses": 20, "pauses": 60}
 REGRESSIONS = {
     "openai": [(7, "events", "answer of final"), (7, "watch", "@progress session_append")],
     "langgraph": [(7, "events", "direct answer"), (16, "events", "note text")],
     "adk": [(41, "events", "Final result of")],
 }
 """What programs of 0.7 got from 0.8: the agent's seed, the aspect, and a text that it must not have."""
+BROKEN_APPLICATIONS = {
+    "subclasses": [(0, "events", "Done.")],
+    "pauses": [
+        (18, "events", "answer 1"),
+        (7, "calls", "input 1"),
+        (6, "events", "answer 3"),
+        (2, "events", "answer 3"),
+        (14, "events", "answer 3"),
+    ],
+}
+"""What programs of 0.8 lost in 0.9: the seed, the aspect, and a text that it must have."""
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +65,8 @@ def binaries_of(release):
 
 
 def generate(suite, seed):
+    if suite in APPLICATIONS:
+        return program(suite, seed)
     if suite in GENERATORS:
         return program(suite, seed, Random(f"style {seed}").choice(list(STYLES)))
     return {"suite": suite, "seed": seed, "calls": calls.generate(seed)}
@@ -59,7 +74,7 @@ def generate(suite, seed):
 
 def check_that_programs_work(run, suite):
     """A program that misuses the API would fail alike on both sides, and compare nothing."""
-    if suite in GENERATORS:
+    if suite in GENERATORS or suite in APPLICATIONS:
         assert {status for _, status in run(program(suite, 1))["results"]} == {"complete"}
         return
     results = [pair for seed in range(3) for each in run(generate(suite, seed))["results"] for pair in each.items()]
@@ -72,13 +87,16 @@ def test_only_wrong_results_have_changed(suite, checkout, programs, seed, tmp_pa
     if suite == "javascript":
         require_debian("nodejs")
     released = checkout(LAST_RELEASE)
-    old = cleanup.enter_context(side.running(suite, released, binaries_of(LAST_RELEASE), released, tmp_path / "old"))
+    baseline = "0.8" if LAST_RELEASE == "0.9" and suite in BROKEN_APPLICATIONS else LAST_RELEASE
+    client = checkout(baseline)
+    old = cleanup.enter_context(side.running(suite, client, binaries_of(LAST_RELEASE), released, tmp_path / "old"))
     new = cleanup.enter_context(side.running(suite, REPOSITORY, programs, released, tmp_path / "new"))
     check_that_programs_work(old, suite)
 
     corrections = CORRECTIONS.get(LAST_RELEASE, [])
     cases = [each.example for each in corrections if each.example["suite"] == suite]
-    cases += [program(suite, agent) for agent in sorted({agent for agent, *_ in REGRESSIONS.get(suite, [])})]
+    regressions = (REGRESSIONS | BROKEN_APPLICATIONS).get(suite, [])
+    cases += [program(suite, agent) for agent in sorted({agent for agent, *_ in regressions})]
     cases += [generate(suite, seed + offset) for offset in range(int(os.environ.get("RAFTD_SEEDS", SIZES[suite])))]
     problems = []
     corrected = Counter()
@@ -109,3 +127,19 @@ def test_the_regressions_of_an_earlier_release_are_found(suite, checkout, tmp_pa
         print(found)
         assert text in str(found.new) and text not in str(found.old)
         assert "failed" not in str(found.old)
+
+
+@pytest.mark.parametrize("suite", BROKEN_APPLICATIONS)
+def test_the_applications_that_a_release_broke_are_found(suite, checkout, tmp_path, cleanup):
+    """Both clients use the server and the frameworks of 0.9."""
+    old, new = (
+        cleanup.enter_context(
+            side.running(suite, checkout(release), binaries_of("0.9"), checkout("0.9"), tmp_path / name)
+        )
+        for name, release in [("old", "0.8"), ("new", "0.9")]
+    )
+    for seed, aspect, text in BROKEN_APPLICATIONS[suite]:
+        differences, _ = compare(old, new, program(suite, seed), runs=2)
+        (found,) = (each for each in differences if each.aspect == aspect)
+        print(found)
+        assert text in str(found.old) and text not in str(found.new)

@@ -55,7 +55,7 @@ async def job(reply: Any, pieces: list[Any], ending: str) -> None:
 
 
 async def events(reply: Any) -> str | None:
-    """After a rejected `start`, the reply can stay open, and a reader would only wait."""
+    """A reader of an open reply would only wait."""
     return None if (await resolved(reply.read())).status == "open" else "".join(await plain(reply.events()))
 
 
@@ -82,7 +82,8 @@ def swap(client: Any, key: str, value: str) -> Any:
 COMPOUND: dict[str, Any] = {"job": job, "events": events, "stream": stream, "locked": locked, "swap": swap}
 
 
-async def perform(target: Any, call: list[Step]) -> Any:
+async def perform(client: Any, call: list[Step]) -> Any:
+    target = client
     try:
         for method, given, options in call:
             arguments = [
@@ -94,6 +95,9 @@ async def perform(target: Any, call: list[Step]) -> Any:
                 target = getattr(target, method)(*arguments, **options)
         return await plain(target)
     except Exception as error:
+        # Up to 0.9, a rejected start left an open reply, which would change the results of later calls.
+        if method == "start" and (await resolved(target.read())).status == "open":
+            await resolved(client.session(target.name).delete())
         return describe(error)
 
 

@@ -41,7 +41,8 @@ function classesOf(value) {
   return parent === Object.prototype ? [] : [parent.constructor.name, ...classesOf(parent)];
 }
 
-async function perform(target, call) {
+async function perform(client, call) {
+  let target = client;
   try {
     for (const [method, given, options] of call) {
       const values = given.map((each) => each?.bytes ?? each);
@@ -54,6 +55,9 @@ async function perform(target, call) {
     for await (const item of target) items.push(item);
     return items;
   } catch (error) {
+    // Up to 0.9, a rejected start left an open reply, which would change the results of later calls.
+    const isLeft = call.at(-1)[0] === "start" && (await target.read()).status === "open";
+    if (isLeft) await client.session(target.name).delete();
     return { error: classesOf(error), code: error.code, status: error.status };
   }
 }

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import raftd
 
-from . import conversations, python_calls
+from . import applications, conversations, python_calls
 
 
 def main(checkout: str, url: str) -> None:
@@ -20,6 +20,8 @@ def main(checkout: str, url: str) -> None:
         with redirect_stdout(sys.stderr):
             if "calls" in program:
                 run = python_calls.record(url, program["suite"] == "blocking", program["calls"])
+            elif program["suite"] in applications.APPLICATIONS:
+                run = applications.record(url, program["suite"], program["seed"])
             else:
                 run = conversations.record(url, **program)
             record = asyncio.run(run)
