@@ -8,7 +8,7 @@ from random import Random
 import pytest
 from langgraph.store.base import GetOp, Item, ListNamespacesOp, MatchCondition, PutOp, SearchOp
 from langgraph.store.memory import InMemoryStore
-from raftd import AsyncClient, Client, InvalidRequest
+from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 
 from .memory import MemoryClient
@@ -106,8 +106,8 @@ def test_large_batches_and_busy_items(urls):
         store = RaftdStore(client)
         store.batch(PutOp(NOTES, str(number), {"text": "x" * 10_000 * (number < 120)}) for number in range(300))
         assert [item.key for item in store.search(NOTES, limit=1000)] == [str(number) for number in range(300)]
-        with pytest.raises(InvalidRequest, match="max-value-size"):
-            store.put(NOTES, "large", {"text": "x" * 1_100_000})
+        store.put(NOTES, "large", large := {"text": "x" * 1_100_000})
+        assert store.get(NOTES, "large").value == large
         list(threads.map(lambda number: store.put(NOTES, "busy", {"n": number}), range(40)))
         assert store.get(NOTES, "busy").value["n"] in range(40)
 
@@ -138,6 +138,25 @@ def test_pages_of_a_query_have_each_item_once():
     store.batch(PutOp(NOTES, key, {"text": "tea"} if key in "cd" else {}) for key in "abcd")
     pages = [store.search(NOTES, query="tea", limit=1, offset=offset) for offset in range(5)]
     assert [item.key for page in pages for item in page] == list("cdab")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("cache_bytes", [20_000, 10_000_000])
+def test_pages_download_an_item_at_most_twice_and_show_each_change(cache_bytes, monkeypatch, clock):
+    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_BYTES", cache_bytes)
+    client = MemoryClient(page_size=70)
+    store, other = RaftdStore(client), RaftdStore(client)
+    other.batch(PutOp(NOTES, str(number), {"text": "x" * 5000}) for number in range(200))
+    other.search(NOTES, limit=0)
+    whole = client.bytes_read
+    keys = [item.key for offset in range(0, 200, 20) for item in store.search(NOTES, limit=20, offset=offset)]
+    assert keys == [str(number) for number in range(200)]
+    assert client.bytes_read - whole < (2.2 if cache_bytes < whole else 1.2) * whole
+    clock.minutes = 1
+    other.batch([PutOp(NOTES, "7", {"text": "new"}), PutOp(NOTES, "0", None)])
+    before = client.bytes_read
+    assert [(item.key, item.value["text"][:3]) for item in store.search(NOTES, limit=2)] == [("7", "new"), ("1", "xxx")]
+    assert client.bytes_read - before < whole / 20
 
 
 def test_an_order_passes_over_what_it_cannot_compare():

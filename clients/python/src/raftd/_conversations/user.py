@@ -10,6 +10,8 @@ from .. import _search as search
 from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
+from .._errors import Forbidden, WrongAddress
+from .._operations.files import Files
 from .._search import Match, MatchMode
 from .conversations import escaped, unescaped
 
@@ -61,6 +63,9 @@ class Layout:
     """Prefixes of keys that all users write."""
     default_title: Callable[[Mapping[str, Any]], str | None] = lambda _: None
     """From the state of a log."""
+    files: Files | None = None
+    files_flag: str = ""
+    """One of the user's keys, which exists if there may be files. A token without rules for files can read it."""
 
 
 class UserData:
@@ -75,6 +80,8 @@ class UserData:
         """The `--write` rules of a token that can use every method of the adapter for this user, and no other user."""
         layout = self._layout
         keys = [f"kv/{prefix}" for prefix in (*layout.own_keys, *layout.shared_keys)]
+        if files := layout.files:
+            keys += [f"kv/{files.records}", f"kv/{files.uploads}", f"heaps/{files.records}"]
         return [quote(path) + "*" for path in (f"sessions/{layout.logs}", f"leases/{layout.logs}", *keys)]
 
     async def conversations(self, *, limit: int = 50, after: str | None = None) -> ConversationPage:
@@ -114,10 +121,17 @@ class UserData:
         await self._client.session(name).write(set={TITLE: title}, if_exists=True)
 
     async def delete(self) -> None:
-        """Deletes the user's conversations, with their subagents, and the user's state. After a failure, some may
-        remain: call it again."""
+        """Deletes the user's conversations, with their subagents, and the user's state and files. After a failure,
+        some may remain: call it again."""
         # The logs come first: a run can write state only while its log exists.
         await self._client.delete_sessions(self._layout.logs)
+        if self._layout.files:
+            try:
+                await self._client._transport.run(self._layout.files.erase())
+            except (Forbidden, WrongAddress):
+                # The token or a proxy need not allow files that the application does not use.
+                if await self._client.get(self._layout.files_flag):
+                    raise
         for prefix in self._layout.own_keys:
             await self._client.delete_prefix(prefix)
 

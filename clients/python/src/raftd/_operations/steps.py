@@ -11,7 +11,7 @@ from .._attempts import Wait
 from .._cluster import Cluster
 from .._errors import Conflict
 from .._lease import Claim
-from .._messages import Call, Page
+from .._messages import Answer, Call, Page
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -43,6 +43,17 @@ def answer_to(call: Call[T]) -> Generator[Call[T], T, T]:
 
 def fenced(call: Call[T], lease: Claim | str | None) -> Generator[Fenced, T, T]:
     return (yield Fenced(call, lease))
+
+
+def unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Generator[Call[Any], Any, T | None]:
+    """The result of the call, or None after such a response."""
+
+    def read(answer: Answer) -> T | None:
+        return None if is_failure(answer) else call.read(answer)
+
+    return answer_to(
+        Call(call.request, read, wait=call.wait, accepts=lambda each: is_failure(each) or call.accepts(each))
+    )
 
 
 def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Generator[Call[Any], Any, list[T]]:

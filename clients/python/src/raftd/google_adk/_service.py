@@ -44,7 +44,7 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         return self._conversations.held
 
     def user(self, *, app_name: str, user_id: str) -> UserData:
-        """Lists and searches the user's sessions, and deletes them together with the `user:` state."""
+        """Lists and searches the user's sessions, and deletes them together with the `user:` state and artifacts."""
         return UserData(self._conversations.client, _state.layout(self._conversations, app_name, user_id))
 
     def replies(self, *, app_name: str, user_id: str, session_id: str) -> AsyncReplies:

@@ -9,7 +9,8 @@ from google.adk.sessions import State
 from pydantic_core import to_jsonable_python
 
 from .. import _json
-from .._conversations import Conversations, Layout
+from .._conversations import Conversations, Layout, escaped
+from .._operations.files import Files
 from .._transactions import Put
 
 UPDATE_TIME = State.TEMP_PREFIX + "last_update_time"
@@ -38,7 +39,18 @@ def changes(
 
 def layout(logs: Conversations, app_name: str, user_id: str) -> Layout:
     own, shared = logs.name(app_name, "user", user_id, ""), logs.name(app_name, "app", "")
-    return Layout(logs.name(app_name, user_id, ""), own_keys=[own], shared_keys=[shared])
+    files = artifacts(logs, app_name).within(escaped(user_id) + "/")
+    flag = artifacts_flag(logs, app_name, user_id)
+    return Layout(logs.name(app_name, user_id, ""), own_keys=[own], shared_keys=[shared], files=files, files_flag=flag)
+
+
+def artifacts(logs: Conversations, app_name: str) -> Files:
+    return Files(logs.name(app_name) + "/@artifacts/", logs.name(app_name) + "/@uploads/")
+
+
+def artifacts_flag(logs: Conversations, app_name: str, user_id: str) -> str:
+    """It is among the user's keys, but its extra level keeps it out of the user's state in every release."""
+    return logs.name(app_name, "user", user_id, "@raftd", "artifacts")
 
 
 def of_session(stored: Mapping[str, Any]) -> dict[str, Any]:

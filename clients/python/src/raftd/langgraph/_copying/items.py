@@ -30,7 +30,7 @@ class Items(Stores):
     async def names(self, id: str | Sequence[str]) -> list[Name]:
         prefix = (id,) if isinstance(id, str) else tuple(id)
         if isinstance(self.source, RaftdStore):
-            # Each page of a search would read all items.
+            # A search would also download the values.
             return list(map(place_of, await self.source._runner.arun(read_revisions(namespace_prefix(prefix)))))
         limit = PAGE_ITEMS
         names: list[Name] = []

@@ -4,28 +4,29 @@ Each heap has a marker: an empty key of the same name, which is put before the h
 of a thread name all its heaps, and a thread without heaps needs no right to them.
 """
 
-from collections.abc import Callable
 from io import BytesIO
 from typing import TypeVar
 
 from ... import Put
 from ... import _contents as contents
 from ..._files import Source
-from ..._messages import Answer, Call, Page
+from ..._messages import Answer, Call
+from ..._operations.files import download
+from ..._operations.steps import unless
 from .._keys import heap_of
-from .._steps import Change, Overtaken, Steps, answer_to, apply
+from .._steps import Change, Overtaken, Steps, apply
 
 T = TypeVar("T")
 
 
 def is_allowed(marker: str) -> Steps[bool]:
     """Whether the token and the cluster allow this new heap. To delete it tells that without sending its bytes."""
-    return (yield from _unless(_is_refused, contents.delete(heap_of(marker), None))) is not None
+    return (yield from unless(_is_refused, contents.delete(heap_of(marker), None))) is not None
 
 
 def store(marker: str, content: bytes) -> Steps[bool]:
     """False if the heap is refused."""
-    write = _unless(_is_refused, contents.write(heap_of(marker), Source(BytesIO(content)), None, None))
+    write = unless(_is_refused, contents.write(heap_of(marker), Source(BytesIO(content)), None, None))
     return (yield from _marked(marker, write)) is not None
 
 
@@ -36,20 +37,17 @@ def copy(source: str, target: str) -> Steps[None]:
 
 def load(marker: str) -> Steps[bytes]:
     """Raises Overtaken if the heap is gone."""
-    content = BytesIO()
-    call: Call[Page[bytes]] | None = contents.Download(heap_of(marker)).call()
-    while call is not None:
-        page = yield from _unchanged(call)
-        content.writelines(page.items)
-        call = page.next
-    return content.getvalue()
+    content = yield from download(heap_of(marker))
+    if content is None:
+        raise Overtaken
+    return content
 
 
 def delete(marker: str, check: Change) -> Steps[None]:
     """Deletes the heap only as it was while `check` held: a later copy may need it again. Else raises Overtaken."""
     # Not the whole HeapInfo, since a compressing proxy may hide the size.
     lookup = Call(contents.info(heap_of(marker)).request, lambda response: response.revision)
-    if revision := (yield from _unless(lambda response: response.status == 404, lookup)):
+    if revision := (yield from unless(lambda response: response.status == 404, lookup)):
         yield from apply(check)
         yield from _unchanged(contents.delete(heap_of(marker), revision))
 
@@ -73,18 +71,7 @@ def _unchanged(call: Call[T]) -> Steps[T]:
     def is_changed(answer: Answer) -> bool:
         return answer.status in (404, 412) and answer.error["code"] != "lease_lost"
 
-    result = yield from _unless(is_changed, call)
+    result = yield from unless(is_changed, call)
     if result is None:
         raise Overtaken
     return result
-
-
-def _unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Steps[T | None]:
-    """The result of the call, or None after such an answer."""
-
-    def read(answer: Answer) -> T | None:
-        return None if is_failure(answer) else call.read(answer)
-
-    return answer_to(
-        Call(call.request, read, wait=call.wait, accepts=lambda each: is_failure(each) or call.accepts(each))
-    )

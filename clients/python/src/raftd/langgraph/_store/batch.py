@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 from math import inf
@@ -10,13 +10,15 @@ from math import inf
 from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op, PutOp, Result, SearchItem, SearchOp
 
-from ... import Conflict, Delete, Exists, KeyValue, Missing, Put, RevisionIs
+from ... import Conflict, Delete, KeyValue, Put, RevisionIs
 from .._capacity import refresh_unless_full
-from .._steps import Change, Steps, apply, attempt, batches, read, read_revisions, repeated, scan
+from .._steps import LARGEST_TRANSACTION, Change, Steps, attempt, batches, read, read_revisions, repeated, scan
 from .._sweeper import seconds
 from . import vectors
 from .filters import has_fields, meets
-from .items import ROOT, Header, Namespace, StoredItem, item_key, namespace_prefix, place_of
+from .items import FILES, ROOT, Header, Namespace, StoredItem, item_key, namespace_prefix, place_of
+from .reader import Reader
+from .writer import Writer
 
 
 @dataclass
@@ -27,7 +29,8 @@ class Batch:
     serde: SerializerProtocol
     index: IndexConfig | None
     omits_expired: bool
-    part_size: int
+    reader: Reader
+    writer: Writer
     now: float = 0.0
     _documents: dict[str, list[float]] = field(default_factory=dict)
     _queries: dict[str, list[float]] = field(default_factory=dict)
@@ -54,46 +57,66 @@ class Batch:
         for operation in self.operations:
             match operation:
                 case GetOp():
-                    results.append((yield from self._get(operation)))
+                    results.append((yield from repeated(partial(self._get, operation), _changing())))
                 case SearchOp():
-                    results.append((yield from self._search(operation)))
+                    results.append((yield from repeated(partial(self._search, operation), _changing())))
                 case ListNamespacesOp():
                     results.append((yield from self._namespaces(operation)))
                 case PutOp():
                     results.append(None)
                 case _:
                     raise ValueError(f"{type(operation).__name__} is not a GetOp, SearchOp, ListNamespacesOp or PutOp")
-        unwritten = {key: self._item(key, put, position) for position, (key, put) in enumerate(self._puts.items())}
-        busy = Conflict("these items are being created and deleted concurrently, so some were not stored: retry")
-        yield from repeated(lambda: self._write(unwritten), busy)
+        items = {key: self._item(key, put, position) for position, (key, put) in enumerate(self._puts.items())}
+        yield from self.writer.write(items, self._visible)
         return results
 
     # Read
 
     def _get(self, get: GetOp) -> Steps[Item | None]:
         item = self._visible((yield from read(item_key(get.namespace, get.key))))
-        if item and get.refresh_ttl:
+        if item is None:
+            return None
+        whole = yield from self.reader.whole(item)
+        if get.refresh_ttl:
             yield from self._renew([item])
-        return Item(**item.fields(self.serde)) if item else None
+        return Item(**whole.fields(self.serde))
 
     def _search(self, search: SearchOp) -> Steps[list[SearchItem]]:
         """The most similar first. Without a score, the most recently updated first."""
         query = self._queries.get(search.query or "")
-
-        def scored(entry: KeyValue) -> tuple[float | None, StoredItem] | None:
-            item = self._visible(entry)
-            if item is None or (search.filter and not has_fields(item.value(self.serde), search.filter)):
-                return None
-            return vectors.similarity(query, item.vectors, item.key) if query else None, item
-
-        def rank(score: float | None, item: StoredItem) -> tuple[float, ...]:
-            return inf if score is None else -score, *item.rank
-
-        found = yield from scan(namespace_prefix(search.namespace_prefix), scored)
-        page = sorted(found, key=lambda match: rank(*match))[search.offset : search.offset + search.limit]
+        listing = yield from self.reader.listing(namespace_prefix(search.namespace_prefix))
+        candidates = list(listing.items if self.now < listing.first_expiry else filter(self._is_visible, listing.items))
+        offset = search.offset
+        if not (query or search.filter):
+            candidates = candidates[offset:]
+            offset = 0
+        needed = len(candidates) if query else offset + search.limit
+        found: list[tuple[float | None, StoredItem]] = []
+        while candidates and len(found) < needed:
+            count = LARGEST_TRANSACTION if search.filter else min(LARGEST_TRANSACTION, needed - len(found))
+            for item in (yield from self.reader.read(listing, candidates[:count])):
+                if len(found) < needed and self._is_visible(item) and (yield from self._matches(item, search)):
+                    found.append(((yield from self._score(item, query)), item))
+            del candidates[:count]
+        found.sort(key=lambda match: inf if match[0] is None else -match[0])
+        page = found[offset : offset + search.limit]
+        results = []
+        for score, item in page:
+            whole = yield from self.reader.whole(item)
+            results.append(SearchItem(**whole.fields(self.serde), score=score))
         if search.refresh_ttl:
             yield from self._renew(item for _, item in page)
-        return [SearchItem(**item.fields(self.serde), score=score) for score, item in page]
+        return results
+
+    def _matches(self, item: StoredItem, search: SearchOp) -> Steps[bool]:
+        return not search.filter or has_fields((yield from self.reader.whole(item)).value(self.serde), search.filter)
+
+    def _score(self, item: StoredItem, query: list[float] | None) -> Steps[float | None]:
+        if not query:
+            return None
+        if len(item.body) < item.vectors_size:
+            item = yield from self.reader.whole(item)
+        return vectors.similarity(query, item.vectors, item.key)
 
     def _namespaces(self, listing: ListNamespacesOp) -> Steps[list[Namespace]]:
         """Reads the keys, and of each namespace items until one has not expired, the last written first."""
@@ -117,7 +140,10 @@ class Batch:
 
     def _visible(self, entry: KeyValue | None) -> StoredItem | None:
         item = StoredItem.read(entry) if entry else None
-        return None if item and self.omits_expired and item.has_expired(self.now) else item
+        return item if item and self._is_visible(item) else None
+
+    def _is_visible(self, item: StoredItem) -> bool:
+        return not (self.omits_expired and item.has_expired(self.now))
 
     # Write
 
@@ -141,24 +167,7 @@ class Batch:
             expiry=None if ttl is None else self.now + ttl,
             vector_sizes=[len(vector) for vector in packed],
         )
-        return StoredItem(key, header, packed, content)
-
-    def _write(self, unwritten: dict[str, StoredItem | None]) -> Steps[None]:
-        """Stores items, deletes those that are None, and takes out what is done. Updates do not hold each other up."""
-        changes = []
-        for key, item in unwritten.items():
-            if item is None:
-                changes.append(Change([Delete(key)]))
-                continue
-            entry = yield from read(key)
-            old = self._visible(entry)
-            put = Put(key, bytes(item.succeeding(old) if old else item))
-            changes.append(Change([put], [Exists(key) if entry else Missing(key)]))
-        for batch in batches(changes, self.part_size):
-            change = sum(batch, Change())
-            yield from apply(change)
-            for operation in change.operations:
-                del unwritten[operation.key]
+        return StoredItem(key, header, b"".join([*packed, content]))
 
     def _renew(self, items: Iterable[StoredItem]) -> Steps[None]:
         """Whoever has changed an item meanwhile has renewed it, or deleted it."""
@@ -167,18 +176,31 @@ class Batch:
         if changes:
             others = f" and {len(changes) - 1} more" if len(changes) > 1 else ""
             subject = f"item {changes[0].operations[0].key}{others}"
-            yield from refresh_unless_full(subject, _attempt_each(changes, self.part_size))
+            yield from refresh_unless_full(subject, _attempt_each(changes, self.writer.part_size))
 
 
 def sweep(part_size: int, now: float) -> Steps[int]:
-    """Deletes the items that have expired and are not changed meanwhile. Returns how many."""
+    """Deletes unused heaps, and the items that have expired and are not changed meanwhile. Returns how many items."""
 
-    def deletion(entry: KeyValue) -> Change | None:
-        if not StoredItem.read(entry).has_expired(now):
-            return None
-        return Change([Delete(entry.key)], [RevisionIs(entry.key, entry.revision)])
+    def relevant(entry: KeyValue) -> StoredItem | None:
+        item = StoredItem.read(entry)
+        return replace(item, body=b"") if item.file or item.has_expired(now) else None
 
-    return (yield from _attempt_each((yield from scan(ROOT, deletion)), part_size))
+    items = yield from scan(ROOT, relevant)
+    expired = [item for item in items if item.has_expired(now)]
+    small = [Change([Delete(item.key)], [RevisionIs(item.key, item.revision)]) for item in expired if not item.file]
+    count = yield from _attempt_each(small, part_size)
+    for item in expired:
+        if item.file:
+            unchanged = RevisionIs(item.key, item.revision)
+            count += yield from FILES.commit([unchanged], [Delete(item.key)], removed=[item.file])
+    yield from FILES.collect()
+    yield from FILES.sweep(ROOT, in_use={item.file.heap for item in items if item.file})
+    return count
+
+
+def _changing() -> Conflict:
+    return Conflict("a large item was replaced during each attempt to read it: retry")
 
 
 def _attempt_each(changes: Iterable[Change], size: int) -> Steps[int]:

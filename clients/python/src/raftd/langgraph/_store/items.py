@@ -1,20 +1,29 @@
 """How an item is stored: under `langgraph/store/{label}/…/!{key}`, with labels and key percent-encoded.
 
-The value is a line of JSON with the fields of Header, then the vectors, then what the serializer has made.
+The value is a line of JSON with the fields of Header, then the vectors, then what the serializer has made. If that
+exceeds the value limit, the item is a file, whose heap has the rest of the value.
 """
 
 import json
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from itertools import accumulate, pairwise
 from typing import Any
 from urllib.parse import quote, unquote
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
-from ... import KeyValue
+from ... import Get, KeyValue
+from ..._operations.files import FILE_MEMBER, File, Files
+from ..._operations.steps import unless
+from ..._transactions import transaction
 from .._keys import LONGEST_KEY
+from .._steps import Steps, read
 
 ROOT = "langgraph/store/"
+FILES = Files(ROOT, "langgraph/uploads/")
+MAX_SINGLE_READS = 4
 Namespace = tuple[str, ...]
 
 
@@ -37,6 +46,18 @@ def place_of(key: str) -> tuple[Namespace, str]:
     """The namespace and the name in the key of an item."""
     *labels, name = (unquote(segment, errors="surrogatepass") for segment in key.removeprefix(ROOT).split("/"))
     return tuple(labels), name[1:]
+
+
+def read_entries(keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB."""
+    if len(keys) > MAX_SINGLE_READS:
+        result = yield from unless(lambda response: response.status >= 400, transaction([], [*map(Get, keys)], []))
+        if result:
+            return [each if isinstance(each, KeyValue) else None for each in result.results]
+    entries = []
+    for key in keys:
+        entries.append((yield from read(key)))
+    return entries
 
 
 def _encoded(text: str) -> str:
@@ -67,24 +88,31 @@ class StoredItem:
 
     key: str
     header: Header
-    vectors: list[bytes]
-    content: bytes
+    body: bytes
+    """The vectors and the serialized value. Of a file, only the vectors or nothing."""
     revision: int = 0
+    file: File | None = None
 
     @classmethod
     def read(cls, entry: KeyValue) -> "StoredItem":
         text, rest = entry.value.split(b"\n", 1)
         line = json.loads(text)
+        line.pop(FILE_MEMBER, None)
         header = Header(**line | {"first_revision": line["first_revision"] or entry.revision})
-        vectors, start = [], 0
-        for size in header.vector_sizes:
-            vectors.append(rest[start : start + size])
-            start += size
-        return cls(entry.key, header, vectors, rest[start:], entry.revision)
+        return cls(entry.key, header, rest, entry.revision, File.of(entry))
 
     def __bytes__(self) -> bytes:
-        line = json.dumps(vars(self.header), separators=(",", ":")).encode()
-        return b"".join([line, b"\n", *self.vectors, self.content])
+        members = vars(self.header)
+        line = self.file.record(members) if self.file else json.dumps(members, separators=(",", ":")).encode()
+        return b"".join([line, b"\n", self.body])
+
+    @property
+    def vectors_size(self) -> int:
+        return sum(self.header.vector_sizes)
+
+    @property
+    def vectors(self) -> list[bytes]:
+        return [self.body[start:end] for start, end in pairwise(accumulate(self.header.vector_sizes, initial=0))]
 
     @property
     def rank(self) -> tuple[float, int, int]:
@@ -111,7 +139,8 @@ class StoredItem:
         return replace(self, header=header)
 
     def value(self, serde: SerializerProtocol) -> Any:
-        return serde.loads_typed((self.header.format, self.content))
+        assert self.file is None, f"the heap of {self.key} was not loaded"
+        return serde.loads_typed((self.header.format, self.body[self.vectors_size :]))
 
     def fields(self, serde: SerializerProtocol) -> dict[str, Any]:
         """The arguments of LangGraph's Item."""

@@ -14,21 +14,23 @@ from .._runner import Runner
 from .._steps import PART_SIZE
 from .._sweeper import Sweeper, seconds
 from .batch import Batch, sweep
+from .reader import Reader
+from .writer import Writer
 
 
 class RaftdStore(BaseStore):
     """Long-term memory in raftd, with blocking and async methods.
 
     With `index`, `search` ranks items by cosine similarity to the query. Without a query, it returns the most recently
-    updated first. Filters and vectors are evaluated in the client: a search reads all items under its prefix, so keep
-    those to a few thousand.
+    updated first. Filters and vectors are evaluated in the client: the first search reads all items under its prefix,
+    and later ones their keys and what has changed. The store caches up to 128 MiB for that.
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
     `sweep_interval_minutes`.
 
-    An item with its vectors is stored as one value; one that is too large raises InvalidRequest. `part_size` is the
-    number of bytes that a batch writes at a time, at most the nodes' `--max-value-size`."""
+    An item above the nodes' `--max-value-size` is stored in a heap. `part_size` is the number of bytes that a batch
+    writes at a time, at most that limit."""
 
     supports_ttl = True
 
@@ -48,7 +50,8 @@ class RaftdStore(BaseStore):
         seconds("default_ttl", ttl.get("default_ttl"))
         self._omits_expired = ttl.get("omit_expired", True)
         self._serde = serde or JsonPlusSerializer()
-        self._part_size = part_size
+        self._reader = Reader()
+        self._writer = Writer(part_size)
         self._runner = Runner(client)
         self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
 
@@ -67,7 +70,8 @@ class RaftdStore(BaseStore):
         return await self._runner.arun(batch.steps(time.time()))
 
     def sweep_ttl(self) -> int:
-        """Deletes the items that have expired by this machine's clock, and returns how many. It reads all items."""
+        """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
+        with their values, and also deletes the heaps that no item uses."""
         return self._sweeper.sweep()
 
     async def asweep_ttl(self) -> int:
@@ -76,4 +80,4 @@ class RaftdStore(BaseStore):
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
         self._sweeper.start()
-        return Batch(list(operations), self._serde, self.index_config, self._omits_expired, self._part_size)
+        return Batch(list(operations), self._serde, self.index_config, self._omits_expired, self._reader, self._writer)

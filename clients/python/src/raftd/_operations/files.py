@@ -1,0 +1,239 @@
+"""Files: keys whose contents are in a heap. Decision 0063 has the design.
+
+    RECORDS/NAME                the record, which begins with a JSON object whose first member has the ID
+    RECORDS/NAME/@file-ID       the heap, which never changes
+    UPLOADS/NAME/@file-ID       the marker, an empty key: the heap is being added or removed
+    UPLOADS/NAME/@file-ID/open  an empty key with a TTL: the upload can still be committed
+
+The versions of a file have the records RECORDS/NAME/@VERSION, and their heaps are named as above.
+A heap is garbage once its upload is closed and no record names it."""
+
+import json
+import logging
+import re
+from collections.abc import Container, Generator, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+from io import BytesIO
+from secrets import token_hex
+from typing import Any, TypeVar
+
+from .. import _contents as contents
+from .. import _keys as kv
+from .._errors import Conflict, Forbidden, NotFound, RaftdError, Unavailable, WrongAddress
+from .._files import Source
+from .._keys import KeyValue
+from .._messages import Call, Page
+from .._transactions import Condition, Delete, Exists, Get, Operation, Put, transaction
+from .steps import answer_to, read_pages, unless
+
+T = TypeVar("T")
+Calls = Generator[Call[Any], Any, T]
+
+FILE_MEMBER = "stored in a heap: upgrade the raftd client to 0.10"
+"""Older clients reject a record with this member, and show its name."""
+OPEN = "/open"
+VERSION = "/@"
+UPLOAD_SECONDS = 600
+UPLOAD_BYTES_PER_SECOND = 10_000
+"""An upload stays open for UPLOAD_SECONDS, plus its time at this rate."""
+MAX_TTL_SECONDS = 86_400
+MAX_STEM = 400
+"""A longer key is shortened in the names of its heaps, since they and keys with a TTL have about 500 bytes."""
+KEPT_STEM = MAX_STEM - 64
+PAGE_KEYS = 1000
+
+_RECORD = re.compile(rb'\{"%b":"([0-9a-f]{32})"' % re.escape(FILE_MEMBER).encode())
+_VERSION = re.compile(VERSION + r"\d+$")
+_HEAP = re.compile(r"(.*)/@file-([0-9a-f]{32})", re.DOTALL)
+
+
+class UploadClosed(Conflict):
+    """The upload has expired, was erased or is committed already."""
+
+
+@dataclass(frozen=True)
+class File:
+    """One version of a file's contents."""
+
+    key: str
+    """Of its record. An upload omits the version, which is not known yet."""
+    id: str = field(default_factory=lambda: token_hex(16))
+
+    @classmethod
+    def of(cls, entry: KeyValue | None) -> "File | None":
+        """None unless the entry is a record."""
+        match = _RECORD.match(entry.value) if entry else None
+        return cls(entry.key, match[1].decode()) if entry and match else None
+
+    @property
+    def heap(self) -> str:
+        return f"{_stem(self.key)}/@file-{self.id}"
+
+    def record(self, members: Mapping[str, Any]) -> bytes:
+        return json.dumps({FILE_MEMBER: self.id, **members}, separators=(",", ":")).encode()
+
+    def load(self) -> Calls[bytes | None]:
+        """None if the file was replaced or deleted. Raises NotFound if only its heap is missing."""
+        content = yield from download(self.heap)
+        if content is None and File.of((yield kv.get(self.key))) == self:
+            raise NotFound(
+                f"read {self.key}: its heap {self.heap} is missing, as after an import or an undo. Copy that heap "
+                "from the original cluster or a backup, or delete the file."
+            )
+        return content
+
+
+@dataclass(frozen=True)
+class Files:
+    """The files under the prefix `records`, with their markers under the prefix `uploads`."""
+
+    records: str
+    uploads: str
+
+    def within(self, prefix: str) -> "Files":
+        return Files(self.records + prefix, self.uploads + prefix)
+
+    def upload(self, key: str, source: Source, *flags: Put) -> Calls[File]:
+        """Stores the flags, and then a heap for `commit`. First it frees what killed writers have left."""
+        yield from _check_access(key)
+        with deferring_cleanup():
+            yield from self.collect()
+        file = File(key)
+        marker = self._marker(file.heap)
+        ttl = min(UPLOAD_SECONDS + len(source) // UPLOAD_BYTES_PER_SECOND, MAX_TTL_SECONDS)
+        yield transaction([], [Put(marker + OPEN, b"")], [], kv.lifetime(ttl, None))
+        try:
+            yield transaction([], [Put(marker, b""), *flags], [])
+            yield contents.write(file.heap, source, None, None)
+        except RaftdError as error:
+            yield from self.abort(file, error)
+            raise
+        return file
+
+    def commit(
+        self,
+        conditions: Sequence[Condition],
+        operations: Sequence[Operation],
+        added: File | None = None,
+        removed: Sequence[File] = (),
+    ) -> Calls[bool]:
+        """Changes records if the conditions hold, and then frees the removed files. Raises UploadClosed."""
+        if removed and not added:
+            yield from _check_access(removed[0].key)
+        otherwise = []
+        if added:
+            marker = self._marker(added.heap)
+            conditions = [*conditions, Exists(marker + OPEN)]
+            operations = [*operations, Delete(marker + OPEN), Delete(marker)]
+            otherwise = [Get(marker + OPEN)]
+        result = None
+        if markers := [Put(self._marker(file.heap), b"") for file in removed]:
+            # A full cluster, or a value at the size limit, leaves no space for them. Then only `sweep` sees a failure.
+            marking = transaction(conditions, [*operations, *markers], otherwise)
+            result = yield from unless(lambda response: response.status in (413, 507), marking)
+        result = result or (yield from answer_to(transaction(conditions, operations, otherwise)))
+        if result.succeeded:
+            with deferring_cleanup():
+                for file in removed:
+                    yield from self._delete(file.heap)
+        elif added and result.results[0] is None:
+            raise UploadClosed(f"write {added.key}: the upload took too long, or its user was deleted. Retry.")
+        return result.succeeded
+
+    def abort(self, file: File, cause: RaftdError) -> Calls[None]:
+        """Frees an upload unless it was committed. During an outage, that is left to `collect`."""
+        if not isinstance(cause, Unavailable):
+            with deferring_cleanup():
+                yield transaction([], [Delete(self._marker(file.heap) + OPEN)], [])
+                yield from self._delete_if_garbage(file.heap)
+
+    def collect(self) -> Calls[None]:
+        """Deletes the garbage that has markers, as far as the token allows."""
+        keys = yield from self._upload_keys(self.records)
+        for key in sorted(keys):
+            if key + OPEN not in keys:
+                with suppress(Forbidden):
+                    yield from self._delete_if_garbage(self.records + key.removeprefix(self.uploads))
+
+    def sweep(self, prefix: str, in_use: Container[str] = ()) -> Calls[None]:
+        """Deletes the garbage of the records with this prefix, with or without markers, as far as the token allows.
+        The heaps `in_use` are not examined."""
+        page = None
+        # The token, a proxy or an old node may not allow heaps.
+        with suppress(WrongAddress):
+            page = yield from unless(lambda each: each.status in (400, 403, 404), contents.page(prefix[:KEPT_STEM]))
+        while page:
+            heaps = [each.heap for each in page.items if each.heap not in in_use]
+            keys = (yield from self._upload_keys(prefix[:KEPT_STEM])) if heaps else set()
+            for heap in heaps:
+                if self._marker(heap) + OPEN not in keys:
+                    with suppress(Forbidden):
+                        yield from self._delete_if_garbage(heap)
+            page = (yield page.next) if page.next else None
+
+    def erase(self) -> Calls[None]:
+        """Deletes all these files, including those that are being uploaded."""
+        yield from _check_access(self.records)
+        for prefix in (self.uploads, self.records):
+            yield from read_pages(kv.delete_prefix(prefix), lambda _: None)
+        yield from self.sweep(self.records)
+
+    def _upload_keys(self, prefix: str) -> Calls[set[str]]:
+        """The first page of those that belong to the records with this prefix."""
+        page = yield from unless(lambda each: each.status == 403, kv.revisions(self._marker(prefix), PAGE_KEYS))
+        return {key for key, _ in page.items} if page else set()
+
+    def _delete_if_garbage(self, heap: str) -> Calls[None]:
+        match = _HEAP.fullmatch(heap)
+        # The order matters: once the upload is closed, no record can begin to name the heap.
+        if match is None or (yield kv.get(self._marker(heap) + OPEN)):
+            return
+        stem, id = match.groups()
+        # A listing hides what the token may not read, but a get raises Forbidden.
+        files = [File.of((yield kv.get(stem)))]
+        others = stem + VERSION if len(stem) < MAX_STEM else stem[:KEPT_STEM]
+        files += yield from read_pages(kv.page(others, PAGE_KEYS), File.of)
+        if not any(file and file.id == id for file in files):
+            yield from self._delete(heap)
+
+    def _delete(self, heap: str) -> Calls[None]:
+        yield contents.delete(heap, None)
+        yield transaction([], [Delete(self._marker(heap))], [])
+
+    def _marker(self, heap: str) -> str:
+        return self.uploads + heap.removeprefix(self.records)
+
+
+def download(heap: str) -> Calls[bytes | None]:
+    """None if the heap is gone, or changes meanwhile."""
+    content = BytesIO()
+    call: Call[Page[bytes]] | None = contents.Download(heap).call()
+    while call is not None:
+        page = yield from unless(lambda response: response.status in (404, 412), call)
+        if page is None:
+            return None
+        content.writelines(page.items)
+        call = page.next
+    return content.getvalue()
+
+
+def _check_access(key: str) -> Calls[None]:
+    """Raises Forbidden before anything is sent or changed, by deleting a heap that does not exist."""
+    call = contents.delete(File(key).heap, None)
+    yield replace(call, request=replace(call.request, subject=f"write file {key}"))
+
+
+@contextmanager
+def deferring_cleanup() -> Iterator[None]:
+    """A failure to free space does not fail the write that it accompanies."""
+    try:
+        yield
+    except RaftdError as error:
+        logging.getLogger("raftd").warning("an unused file stays until a later upload or sweep: %s", str(error))
+
+
+def _stem(key: str) -> str:
+    name = _VERSION.sub("", key)
+    return name if len(name) < MAX_STEM else name[:KEPT_STEM] + sha256(name.encode()).hexdigest()

@@ -1,0 +1,226 @@
+"""ADK's artifact service on heaps. An artifact is `PREFIX` + `APP/@artifacts/USER/SESSION/FILENAME`."""
+
+import asyncio
+import logging
+import time
+from contextlib import suppress
+from itertools import groupby
+from math import inf
+from typing import Any
+
+from google.adk.artifacts.artifact_util import get_artifact_uri, resolve_artifact_reference, validate_path_segment
+from google.adk.artifacts.base_artifact_service import ArtifactVersion, BaseArtifactService, ensure_part
+from google.adk.errors.input_validation_error import InputValidationError
+from google.adk.platform.time import get_time
+from google.genai.types import Part
+from pydantic_core import to_jsonable_python
+
+from .. import _keys as kv
+from .._async.client import AsyncClient
+from .._cache import Cache
+from .._conversations import Conversations, escaped, unescaped
+from .._errors import Forbidden, Unavailable
+from .._operations.files import KEPT_STEM, PAGE_KEYS, File, UploadClosed
+from .._operations.steps import Retries, Steps, T, read_pages
+from .._transactions import Put
+from . import _parts, _state
+from ._versions import Version, Versions
+
+USER_PREFIX = "user:"
+USER_SCOPE = "@user"
+"""In the place of the session. No escaped id has an @."""
+MAX_REFERENCES = 5
+RETRY_SECONDS = 60
+SWEEP_SECONDS = 3600
+
+
+class RaftdArtifactService(BaseArtifactService):
+    """Stores each version of an artifact in a heap. Give it the `prefix` of the session service.
+
+    With `ttl`, a session's artifact is deleted once its last save is that many seconds old and raftd no longer has the
+    session. A save then starts `sweep` in the background, at most once an hour. `user:` artifacts never expire."""
+
+    def __init__(self, client: AsyncClient, *, prefix: str = "adk/", ttl: float | None = None):
+        self._logs = Conversations(client, prefix, ttl, None)
+        self._unconfirmed: Cache[dict[object, tuple[File, float]]] = Cache(1 << 20)
+        """By artifact and contents: the uploads that may have been committed, and when that call failed."""
+        self._swept_at: Cache[float] = Cache(1 << 20)
+        self._sweeps: set[asyncio.Task[None]] = set()
+
+    async def save_artifact(
+        self,
+        *,
+        app_name: str,
+        user_id: str,
+        filename: str,
+        artifact: Part | dict[str, Any],
+        session_id: str | None = None,
+        custom_metadata: dict[str, Any] | None = None,
+    ) -> int:
+        """Returns the new version. If it raises Unavailable or is cancelled, and the next save of this artifact on
+        this object repeats it within a minute, both store one version."""
+        versions = self._versions(app_name, user_id, session_id, filename)
+        part = ensure_part(artifact)
+        if uri := _parts.reference(part):
+            resolve_artifact_reference(
+                file_uri=uri, app_name=app_name, user_id=user_id, session_id=session_id, remaining_depth=1
+            )
+        record = {"mime_type": _parts.mime_type(part), "metadata": to_jsonable_python(custom_metadata or {})}
+        record["part"], source = await asyncio.to_thread(_parts.split, part)
+        contents = (source.digest, hash(repr(record)))
+        record |= {"created": get_time(), "expiry": self._logs.ttl and time.time() + self._logs.ttl}
+        self._sweep_if_due(app_name)
+
+        upload, failed_at = (self._unconfirmed.get(versions.artifact) or {}).pop(contents, (None, -inf))
+        if upload and time.monotonic() < failed_at + RETRY_SECONDS:
+            with suppress(UploadClosed):
+                return await self._add(versions, upload, record, contents)
+        self._unconfirmed.put(versions.artifact, None)
+        flag = Put(_state.artifacts_flag(self._logs, app_name, user_id), "true")
+        upload = await self._run(versions.files.upload(versions.artifact, source, flag))
+        return await self._add(versions, upload, record, contents)
+
+    async def load_artifact(
+        self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None, version: int | None = None
+    ) -> Part | None:
+        """Returns this version or the newest, and follows `artifact://` references."""
+        part = await self._load(self._versions(app_name, user_id, session_id, filename), version)
+        remaining = MAX_REFERENCES
+        while uri := _parts.reference(part):
+            target = resolve_artifact_reference(
+                file_uri=uri, app_name=app_name, user_id=user_id, session_id=session_id, remaining_depth=remaining
+            )
+            session_id = target.session_id
+            part = await self._load(self._versions(app_name, user_id, session_id, target.filename), target.version)
+            remaining -= 1
+        return part
+
+    async def list_artifact_keys(self, *, app_name: str, user_id: str, session_id: str | None = None) -> list[str]:
+        """Returns the sorted names of the session's and the user's artifacts."""
+        names = set()
+        for scope in {session_id, None}:
+            listing = kv.revisions(self._scope(app_name, user_id, scope), PAGE_KEYS)
+            names.update(await self._run(read_pages(listing, lambda pair: unescaped(pair[0].split("/")[-2]))))
+        return sorted(names)
+
+    async def delete_artifact(
+        self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None
+    ) -> None:
+        """Deletes all versions. If there are more than 64, a failure may leave the newer ones: call it again."""
+        versions = self._versions(app_name, user_id, session_id, filename)
+        retries = self._retries(versions)
+        while not await self._run(versions.delete(await self._run(versions.all()))):
+            await asyncio.sleep(retries.pause().seconds)
+
+    async def list_versions(
+        self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None
+    ) -> list[int]:
+        """Returns the version numbers in ascending order."""
+        return [each.number for each in await self._run(self._versions(app_name, user_id, session_id, filename).all())]
+
+    async def list_artifact_versions(
+        self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None
+    ) -> list[ArtifactVersion]:
+        """Returns the metadata of all versions, oldest first."""
+        found = await self._run(self._versions(app_name, user_id, session_id, filename).all())
+        return [_described(app_name, each) for each in found]
+
+    async def get_artifact_version(
+        self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None, version: int | None = None
+    ) -> ArtifactVersion | None:
+        """Returns the metadata of this version or the newest."""
+        found = await self._run(self._versions(app_name, user_id, session_id, filename).get(version))
+        return _described(app_name, found) if found else None
+
+    async def sweep(self, *, app_name: str) -> int:
+        """Deletes the app's expired artifacts, and returns how many. It also deletes the heaps that none uses."""
+        files = _state.artifacts(self._logs, app_name)
+        listed = await self._run(read_pages(kv.page(files.records, PAGE_KEYS), Version.of))
+        count = 0
+        for artifact, group in groupby(reversed(listed), lambda version: version.artifact):
+            versions = list(group)
+            user_id, session_id, _ = _ids(artifact)
+            if session_id is None or time.time() < (versions[-1].record["expiry"] or inf):
+                continue
+            if await self._logs.client.session(self._logs.name(app_name, user_id, session_id.strip())).info() is None:
+                count += await self._run(Versions(files, artifact).delete(versions))
+        await self._run(files.collect())
+        await self._run(files.sweep(files.records, in_use={version.file.heap for version in listed}))
+        return count
+
+    async def _add(self, versions: Versions, upload: File, record: dict[str, Any], contents: object) -> int:
+        try:
+            async with self._logs.turn(versions.artifact):
+                return await self._run(versions.add(upload, record, self._retries(versions)))
+        except (Unavailable, asyncio.CancelledError):
+            others = self._unconfirmed.get(versions.artifact) or {}
+            self._unconfirmed.put(versions.artifact, others | {contents: (upload, time.monotonic())})
+            raise
+
+    async def _load(self, versions: Versions, number: int | None) -> Part | None:
+        retries = self._retries(versions)
+        while version := await self._run(versions.get(number)):
+            if (content := await self._run(version.file.load())) is not None:
+                return _parts.joined(version.record["part"], content)
+            await asyncio.sleep(retries.pause().seconds)
+        return None
+
+    def _sweep_if_due(self, app_name: str) -> None:
+        async def sweep() -> None:
+            try:
+                await self.sweep(app_name=app_name)
+            except Exception as error:
+                if not self._logs.client._transport.pools.is_closed:
+                    logging.getLogger("raftd").warning("deleting expired artifacts failed: %s", str(error))
+
+        if self._logs.ttl and time.monotonic() >= (self._swept_at.get(app_name) or -inf) + SWEEP_SECONDS:
+            self._swept_at.put(app_name, time.monotonic())
+            self._sweeps.add(task := asyncio.create_task(sweep(), name=f"expiry of the artifacts of {app_name}"))
+            task.add_done_callback(self._sweeps.discard)
+
+    def _versions(self, app_name: str, user_id: str, session_id: str | None, filename: str) -> Versions:
+        if session_id is None or filename.startswith(USER_PREFIX):
+            session_id = None
+            filename = USER_PREFIX + filename.removeprefix(USER_PREFIX)
+        artifact = self._scope(app_name, user_id, session_id) + escaped(filename)
+        return Versions(_state.artifacts(self._logs, app_name), artifact)
+
+    def _scope(self, app_name: str, user_id: str, session_id: str | None) -> str:
+        validate_path_segment(app_name, "app_name")
+        validate_path_segment(user_id, "user_id")
+        user = f"{_state.artifacts(self._logs, app_name).records}{escaped(user_id)}/"
+        # Token rules and erasure need this prefix in the name of each heap.
+        if len(user) > KEPT_STEM:
+            raise InputValidationError(f"{user} has more than {KEPT_STEM} characters: shorten app_name or user_id.")
+        if session_id is None:
+            return f"{user}{USER_SCOPE}/"
+        validate_path_segment(session_id, "session_id")
+        return f"{user}{escaped(session_id)}/"
+
+    def _retries(self, versions: Versions) -> Retries:
+        return Retries(self._logs.client._transport.cluster, f"artifact {versions.artifact}")
+
+    async def _run(self, steps: Steps[T]) -> T:
+        try:
+            return await self._logs.client._transport.run(steps)
+        except Forbidden as error:
+            rules = " ".join(f"--write '{kind}/{self._logs.prefix}*'" for kind in ("kv", "heaps"))
+            error.args = (f"artifacts need a token with {rules}, or with the user's token_rules: {error}",)
+            raise
+
+
+def _ids(artifact: str) -> tuple[str, str | None, str]:
+    """The user, the session and the filename."""
+    *_, user, scope, filename = artifact.split("/")
+    return unescaped(user), None if scope == USER_SCOPE else unescaped(scope), unescaped(filename)
+
+
+def _described(app_name: str, version: Version) -> ArtifactVersion:
+    user_id, session_id, filename = _ids(version.artifact)
+    return ArtifactVersion(
+        version=version.number,
+        canonical_uri=get_artifact_uri(app_name, user_id, filename, version.number, session_id),
+        custom_metadata=version.record["metadata"],
+        create_time=version.record["created"],
+        mime_type=version.record["mime_type"],
+    )

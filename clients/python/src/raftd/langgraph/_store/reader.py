@@ -1,0 +1,138 @@
+"""Reads items through bounded caches. Each search lists the keys' revisions, so it never uses a stale item."""
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+from math import inf
+from typing import NamedTuple
+
+from ... import KeyValue
+from ... import _keys as kv
+from ..._cache import Cache
+from ..._messages import Answer, Call, Page
+from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to, read_pages
+from .items import StoredItem, read_entries
+
+Revisions = Page[tuple[str, int]]
+
+LISTINGS_BYTES = 48 * 1024 * 1024
+ITEMS_BYTES = 48 * 1024 * 1024
+FILES_BYTES = 32 * 1024 * 1024
+HEADER_BYTES = 800
+"""The approximate memory of a listed item, without its key and vector sizes."""
+
+_REVISION = re.compile(rb'\{"revision":(\d+),')
+
+
+class Moment(NamedTuple):
+    """The state of the cluster from which a page was read."""
+
+    cluster: str | None
+    """A new cluster at the same address repeats revisions."""
+    revision: int | None
+
+
+@dataclass
+class Listing:
+    """The items under a prefix."""
+
+    moment: Moment
+    """Of the first page of its latest validation."""
+    items: list[StoredItem]
+    """Without bodies, most recently updated first."""
+    pages: dict[bytes, Revisions] = field(default_factory=dict)
+    """By their JSON without the cluster's revision, so that an unchanged page is not parsed again."""
+
+    @cached_property
+    def first_expiry(self) -> float:
+        return min((item.header.expiry or inf for item in self.items), default=inf)
+
+
+class Reader:
+    def __init__(self) -> None:
+        self._listings: Cache[Listing] = Cache(LISTINGS_BYTES)
+        self._items: Cache[StoredItem] = Cache(ITEMS_BYTES)
+        self._files: Cache[bytes] = Cache(FILES_BYTES)
+
+    def listing(self, prefix: str) -> Steps[Listing]:
+        """Includes every write that was acknowledged before the call."""
+        known = self._listings.get(prefix)
+        listing = (yield from self._updated(prefix, known)) if known else None
+        listing = listing or (yield from self._scan(prefix))
+        if listing is not known:
+            listing.items.sort(key=lambda item: (item.rank, item.key))
+            size = sum(HEADER_BYTES + 3 * len(item.key) + 40 * len(item.header.vector_sizes) for item in listing.items)
+            self._listings.put(prefix, listing, size)
+        return listing
+
+    def read(self, listing: Listing, listed: Sequence[StoredItem]) -> Steps[list[StoredItem]]:
+        """Up to LARGEST_TRANSACTION items with their bodies, as listed or newer. It may omit deleted ones."""
+        found = {}
+        for each in listed:
+            if (cached := self._items.get((listing.moment.cluster, each.key))) and cached.revision >= each.revision:
+                found[each.key] = cached
+        entries = yield from read_entries([each.key for each in listed if each.key not in found])
+        found |= {entry.key: self._cached(listing.moment.cluster, entry) for entry in entries if entry}
+        return [found[each.key] for each in listed if each.key in found]
+
+    def whole(self, item: StoredItem) -> Steps[StoredItem]:
+        """The item with the contents of its heap. Raises Overtaken if it was replaced or deleted."""
+        if item.file is None:
+            return item
+        rest = self._files.get(item.file) or (yield from item.file.load())
+        if rest is None:
+            raise Overtaken
+        self._files.put(item.file, rest, len(rest))
+        return replace(item, body=item.body + rest, file=None)
+
+    def _scan(self, prefix: str) -> Steps[Listing]:
+        call = kv.page(prefix, LARGEST_PAGE)
+        moment, page = yield from answer_to(Call(call.request, lambda each: (_moment(each), call.read(each))))
+        listed = partial(self._listed, moment.cluster)
+        return Listing(moment, [*map(listed, page.items), *(yield from read_pages(page.next, listed))])
+
+    def _updated(self, prefix: str, known: Listing) -> Steps[Listing | None]:
+        """None if a scan is cheaper, or the cluster is another one."""
+        pages: dict[bytes, Revisions] = {}
+
+        def read(call: Call[Revisions], response: Answer) -> tuple[Moment, Call[Revisions] | None]:
+            moment = _moment(response)
+            if not pages and moment.revision and moment == known.moment:
+                return moment, None
+            text = response.body.partition(b",")[2] if moment.revision else response.body
+            page = pages[text] = known.pages.get(text) or call.read(response)
+            return moment, page.next
+
+        first = kv.revisions(prefix, LARGEST_PAGE)
+        moment, call = yield from answer_to(Call(first.request, partial(read, first)))
+        if moment.cluster != known.moment.cluster:
+            return None
+        while call:
+            _, call = yield from answer_to(Call(call.request, partial(read, call)))
+        if not pages or pages.keys() == known.pages.keys():
+            known.moment = moment
+            return known
+        revisions = dict(pair for page in pages.values() for pair in page.items)
+        items = [item for item in known.items if revisions.get(item.key) == item.revision]
+        if 2 * len(items) < len(revisions):
+            return None
+        changed = sorted(revisions.keys() - {item.key for item in items})
+        for start in range(0, len(changed), LARGEST_TRANSACTION):
+            entries = yield from read_entries(changed[start : start + LARGEST_TRANSACTION])
+            items += [self._listed(moment.cluster, entry) for entry in entries if entry]
+        return Listing(moment, items, pages)
+
+    def _listed(self, cluster: str | None, entry: KeyValue) -> StoredItem:
+        item = self._cached(cluster, entry)
+        return StoredItem(item.key, item.header, b"", item.revision)
+
+    def _cached(self, cluster: str | None, entry: KeyValue) -> StoredItem:
+        item = StoredItem.read(entry)
+        self._items.put((cluster, item.key), item, len(entry.key) + len(entry.value))
+        return item
+
+
+def _moment(response: Answer) -> Moment:
+    match = _REVISION.match(response.body)
+    return Moment(response.headers.get("raftd-cluster"), int(match[1]) if match else None)

@@ -1,0 +1,222 @@
+"""Files with expiry, tokens, exports, backups and older clients."""
+
+import asyncio
+import time
+from contextlib import suppress
+
+import guide
+import pytest
+from google.adk.errors.input_validation_error import InputValidationError
+from google.genai.types import FileData, Part
+from langgraph.store.base import PutOp
+from langgraph_saver.releases import released
+from raftd import AsyncClient, Client, Forbidden, NotFound, Unavailable
+from raftd.google_adk import RaftdSessionService
+from raftd.langgraph import RaftdStore
+from testbed.support.backups import target
+from testbed.support.commands import output_of
+
+from .adk import in_loop
+from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
+from .test_users import token_for
+
+ITEMS, ARTIFACTS = SUBJECTS.values()
+each_subject = pytest.mark.parametrize("subject", SUBJECTS.values(), ids=list(SUBJECTS))
+
+
+@pytest.fixture
+def url(started_node):
+    return started_node(*FLAGS).url
+
+
+def advance(monkeypatch, minutes):
+    later = time.time() + 60 * minutes
+    monkeypatch.setattr(time, "time", lambda: later)
+
+
+def client_with(closed, *rules):
+    return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
+
+
+@in_loop
+async def test_an_item_expires_unless_it_is_read(url, monkeypatch):
+    async with AsyncClient(url, timeout=50) as client:
+        await client.heaps["langgraph/store/own"].write(b"of the application")
+        store = ITEMS.open(client, minutes=10)
+        await store.abatch(PutOp(("ada",), name, {"data": LARGE}, ttl=10) for name in "ab")
+        for expired in (0, 1):
+            advance(monkeypatch, 6)
+            assert await ITEMS.load(store, "ada", "a") == LARGE
+            assert (await ITEMS.sweep(store), len(await heaps(client))) == (expired, 3 - expired)
+
+
+@in_loop
+async def test_an_artifact_expires_after_its_session(url, monkeypatch):
+    async with AsyncClient(url, timeout=50) as client:
+        await RaftdSessionService(client).create_session(app_name="shop", user_id="adam", session_id="chat")
+        service = ARTIFACTS.open(client, minutes=10)
+        for user, name in [("ada", "a"), ("ada", "a"), ("ada", "user:a"), ("adam", "a")]:
+            await ARTIFACTS.save(service, user, name, b"1")
+        await asyncio.gather(*service._sweeps)
+        assert await ARTIFACTS.sweep(service) == 0
+        advance(monkeypatch, 11)
+        await ARTIFACTS.save(service := ARTIFACTS.open(client, minutes=10), "ada", "new", b"1")
+        await asyncio.gather(*service._sweeps)
+        assert (await ARTIFACTS.load(service, "ada", "a"), len(await heaps(client))) == (None, 3)
+
+
+@pytest.mark.ci
+def test_a_search_sees_a_change_on_any_page_of_the_keys(url, random, monkeypatch):
+    monkeypatch.setattr("raftd.langgraph._store.reader.LARGEST_PAGE", 2)
+    with Client(url, timeout=50) as client:
+        store = RaftdStore(client)
+        for number in range(40):
+            put = PutOp((random.choice("aab"),), random.choice("12345678"), {"n": number} if number % 4 else None)
+            RaftdStore(client).batch([put])
+            assert store.search(("a",)) == store.search(("a",)) == RaftdStore(client).search(("a",))
+
+
+@pytest.mark.parametrize("lines", [1, 50], ids=["in the key", "in the heap"])
+def test_a_query_finds_a_large_item_by_its_vectors(url, lines):
+    index = {"dims": 100, "embed": lambda texts: [[len(text), 1] * 50 for text in texts], "fields": ["lines[*]"]}
+    with Client(url, timeout=50) as client:
+        store = RaftdStore(client, index=index, part_size=VALUE_LIMIT)
+        store.put(("ada",), "large", large := {"lines": [f"{number:03}" for number in range(lines)], "data": LARGE})
+        store.put(("ada",), "small", {"lines": ["a"]})
+        [found] = store.search(("ada",), query="tea", limit=1)
+        assert (found.value, found.score) == (large, pytest.approx(1))
+
+
+@each_subject
+@in_loop
+async def test_concurrent_saves(subject, url):
+    count = 70
+    async with AsyncClient(url, timeout=50) as client:
+        stores = [subject.open(client) for _ in range(3)]
+        saves = (subject.save(stores[each % 3], "ada", "a", LARGE + bytes(each)) for each in range(count))
+        versions = await asyncio.gather(*saves)
+        assert subject is ITEMS or sorted(versions) == list(range(count))
+        assert len(await heaps(client)) == subject.heap_count(await subject.state(stores[0]))
+        await subject.delete(stores[0], "ada", "a")
+        assert await heaps(client) == await upload_keys(client) == []
+
+
+@pytest.mark.parametrize("failure", [Unavailable("no response"), asyncio.CancelledError()], ids=["lost", "cancelled"])
+@in_loop
+async def test_a_retried_save_gets_one_version(url, failure, monkeypatch):
+    async def fail_after_commit(call):
+        result = await send(call)
+        if call.request.method == "POST" and b'"exists"' in call.request.body:
+            raise failure
+        return result
+
+    async with AsyncClient(url, timeout=50) as client:
+        service = ARTIFACTS.open(client)
+        send = client._transport.call
+        with monkeypatch.context() as patch, suppress(type(failure)):
+            patch.setattr(client._transport, "call", fail_after_commit)
+            await ARTIFACTS.save(service, "ada", "a", b"1")
+        assert await ARTIFACTS.save(ARTIFACTS.open(client), "ada", "a", b"2") == 1
+        assert [await ARTIFACTS.save(service, "ada", "a", b"1") for _ in range(2)] == [0, 2]
+
+
+@in_loop
+async def test_a_reference_is_followed_within_its_user(url):
+    async def refer(user, name, uri):
+        await service.save_artifact(**ARTIFACTS.ids(user, name), artifact=Part(file_data=FileData(file_uri=uri)))
+        return await ARTIFACTS.load(service, user, name)
+
+    async with AsyncClient(url, timeout=50) as client:
+        await ARTIFACTS.save(service := ARTIFACTS.open(client), "ada", "first", b"1")
+        uri = (await service.get_artifact_version(**ARTIFACTS.ids("ada", "first"))).canonical_uri
+        assert await refer("ada", "second", uri) == b"1"
+        with pytest.raises(InputValidationError, match="same app and user"):
+            await refer("adam", "second", uri)
+        with pytest.raises(InputValidationError, match="depth"):
+            await refer("ada", "loop", uri.replace("first", "loop"))
+
+
+@in_loop
+async def test_the_store_needs_heaps_only_for_large_items(closed):
+    large = bytes(1_100_000)
+    own = ["kv/langgraph/store/ada/*", "kv/langgraph/uploads/ada/*", "heaps/langgraph/store/ada/*"]
+    async with (
+        client_with(closed, *own) as owner,
+        client_with(closed, own[0]) as limited,
+        client_with(closed, "kv/langgraph/store/eve/*", "kv/langgraph/uploads/*", "heaps/*") as neighbour,
+    ):
+        await ITEMS.save(RaftdStore(owner), "ada", "large", large)
+        store = RaftdStore(limited)
+        await ITEMS.save(store, "ada", "small", large[:1_040_000])
+        assert len(await store.asearch(("ada",), limit=1)) == 1
+        await ITEMS.delete(store, "ada", "small")
+        for method, *data in [(ITEMS.load,), (ITEMS.delete,), (ITEMS.save, b""), (ITEMS.save, large)]:
+            with pytest.raises(Forbidden, match=r"--write 'heaps/langgraph/\*'"):
+                await method(store, "ada", "large", *data)
+        assert await store.asweep_ttl() == await RaftdStore(neighbour).asweep_ttl() == 0
+        assert await ITEMS.load(RaftdStore(owner), "ada", "large") == large
+
+
+@in_loop
+async def test_erasure_needs_the_rules_for_artifacts_only_if_there_are_some(closed):
+    ada = {"app_name": "shop", "user_id": "ada"}
+    async with (
+        client_with(closed, "sessions/adk/*", "kv/adk/shop/user/ada/*") as limited,
+        client_with(closed, *RaftdSessionService(limited).user(**ada).token_rules) as owner,
+    ):
+        with pytest.raises(Forbidden, match=r"--write 'heaps/adk/\*'"):
+            await ARTIFACTS.save(ARTIFACTS.open(limited), "ada", "a", b"1")
+        await ARTIFACTS.erase(limited, "ada")
+        await ARTIFACTS.save(ARTIFACTS.open(owner), "ada", "a", b"1")
+        assert await RaftdSessionService(owner).get_user_state(**ada) == {}
+        with pytest.raises(Forbidden, match="heaps/adk/shop/"):
+            await ARTIFACTS.erase(limited, "ada")
+        await ARTIFACTS.erase(owner, "ada")
+        assert await heaps(owner) == []
+
+
+def test_release_0_9_reads_small_items_and_rejects_large_ones(url):
+    old = released("0.9")
+    with Client(url, timeout=50) as client, old.Client(url, timeout=50) as old_client:
+        store, old_store = RaftdStore(client), old.langgraph.RaftdStore(old_client)
+        store.put(("ada",), "large", {"data": LARGE})
+        store.put(("ada",), "small", {"data": b"1"})
+        assert old_store.get(("ada",), "small") == store.get(("ada",), "small")
+        for method, *arguments in [(old_store.get, "large"), (old_store.search,), (old_store.put, "large", {})]:
+            with pytest.raises(TypeError, match="upgrade the raftd client"):
+                method(("ada",), *arguments)
+        old_store.delete(("ada",), "large")
+        store.sweep_ttl()
+        assert not list(client.heaps.list())
+
+
+@each_subject
+@in_loop
+async def test_export_and_backup(subject, new_cluster, programs, tmp_path, random):
+    def raftctl(*words):
+        output_of(programs.raftctl, *words, cwd=tmp_path)
+
+    async def state(node):
+        async with AsyncClient(node.url, timeout=50) as client:
+            await subject.sweep(subject.open(client))
+            return await subject.state(subject.open(client))
+
+    [recipe] = guide.programs(guide.REPOSITORY / "docs/operations/export.md")
+    exec(recipe, manual := {})
+    clusters = new_cluster(*FLAGS, founders=1)
+    source, imported, restored = clusters.nodes
+    clusters.start([source, imported])
+    async with AsyncClient(source.url, timeout=50) as client:
+        for name in NAMES:
+            await subject.save(subject.open(client), "ada", name, random.randbytes(len(LARGE)))
+    raftctl("export", "all.jsonl", "--endpoints", source.url)
+    raftctl("import", "all.jsonl", "--endpoints", imported.url)
+    with pytest.raises(NotFound, match="its heap .* is missing"):
+        await state(imported)
+    for node, function in [(source, "export_files"), (imported, "import_files")]:
+        with Client(node.url, timeout=50) as client:
+            manual[function](client, subject.prefix, tmp_path / "files.zip")
+    raftctl("backup", "--repo", "repo", "--endpoints", source.url)
+    raftctl("restore", "--repo", "repo", *target(restored))
+    clusters.start([restored])
+    assert await state(source) == await state(imported) == await state(restored) != []
