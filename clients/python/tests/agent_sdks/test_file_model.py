@@ -6,6 +6,7 @@ import asyncio
 from collections import Counter
 from contextlib import suppress
 from functools import partial
+from itertools import count, product
 
 import pytest
 from raftd import AsyncClient, Conflict, RaftdError, Unavailable
@@ -46,14 +47,18 @@ class Model:
             [save, save, special, partial(subject.load, **place), partial(subject.delete, **place)]
         )
 
-    async def step(self):
+    async def random_step(self):
         place = {"user": self.random.choice(USERS), "name": self.random.choice(NAMES)}
         operation, rival = self.operation(**place), self.operation(**place)
         faults = ["kill", "outage", "full", "race", "race", "sweep", "expiry"] * 5
         fault = self.random.choice(faults + ["leader"] * (len(self.cluster.nodes) > 1))
+        await self.step(operation, rival, fault, self.random.randrange(self.random.choice([3, 10])))
+
+    async def step(self, operation, rival=None, fault=None, position=0):
+        """The fault begins after `position` requests. In a race, another worker then runs `rival`."""
         rivals = []
         send = self.faulty._transport.call
-        self.faulty._transport.call = self.with_fault(send, fault, rival, rivals)
+        self.faulty._transport.call = self.with_fault(send, fault, position, rival, rivals)
         result = FAILED
         with suppress(ERRORS.get(fault, ())):
             result = await operation(self.worker)
@@ -75,9 +80,7 @@ class Model:
         if stopped := [node for node in self.cluster.nodes if not node.is_running]:
             await asyncio.to_thread(self.cluster.start, stopped)
 
-    def with_fault(self, send, fault, rival, rivals):
-        remaining = self.random.randrange(self.random.choice([3, 10]))
-
+    def with_fault(self, send, fault, remaining, rival, rivals):
         async def call(call, *arguments):
             nonlocal remaining
             remaining -= 1
@@ -132,7 +135,7 @@ async def test_files_agree_with_the_store_in_memory(kind, nodes, steps, started_
     async with AsyncClient(*urls, timeout=50) as faulty, AsyncClient(*urls, timeout=50) as client:
         model = Model(SUBJECTS[kind], random, cluster, faulty, client)
         for _ in range(steps):
-            await model.step()
+            await model.random_step()
         print(model.injected)
         others = [each for each in await model.subject.state(model.reference) if each[0] != "ada"]
         await model.subject.erase(client, "ada")
@@ -140,3 +143,25 @@ async def test_files_agree_with_the_store_in_memory(kind, nodes, steps, started_
         assert len(await heaps(client)) == model.subject.heap_count(others)
         assert not [each.key async for each in client.list() if "/ada/" in each.key]
         assert not [each async for each in client.holders()]
+
+
+@pytest.mark.parametrize("kind", SUBJECTS)
+@in_loop
+async def test_each_fault_at_each_request(kind, started_cluster, random):
+    cluster = started_cluster(*FLAGS, count=1)
+    url = cluster.nodes[0].url
+    subject = SUBJECTS[kind]
+    save, load, delete = (partial(each, user="ada", name="a") for each in (subject.save, subject.load, subject.delete))
+    first, second, third = (partial(save, data=random.randbytes(len(LARGE))) for _ in range(3))
+    faults = [*((None, fault) for fault in [*ERRORS, "sweep"]), (third, "race"), (delete, "race")]
+    async with AsyncClient(url, timeout=50) as faulty, AsyncClient(url, timeout=50) as client:
+        model = Model(subject, random, cluster, faulty, client)
+        for operation, (rival, fault) in product([second, load, delete], faults):
+            for position in count():
+                await model.step(delete)
+                await model.step(first)
+                model.worker = subject.open(faulty)
+                model.injected.clear()
+                await model.step(operation, rival, fault, position)
+                if not model.injected:
+                    break
