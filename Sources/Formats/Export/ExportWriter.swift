@@ -75,6 +75,9 @@ public final class ExportWriter {
         key.write(to: &ready)
         totals.keys += 1
         if key.marksThreadLog { threadMarkers += 1 }
+        if key.namesFile {
+            omit("the contents of the file \(key.key.shown), which are a heap. See docs/operations/export.md#files")
+        }
         if let thread = key.threadWithHeap, incompleteThreads.insert(thread).inserted {
             omit(
                 "the large values of the LangGraph thread \(thread.shown), which are heaps. Call RaftdSaver.migrate() and export again, or use a backup"

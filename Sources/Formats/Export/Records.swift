@@ -20,6 +20,9 @@ struct KeyRecord {
             && key.reversed().starts(with: "//0b7040400b704040~".utf8.reversed())
     }
 
+    /// True for a file of the Python client, whose contents are a heap (decision 0063).
+    var namesFile: Bool { value.starts(with: #"{"stored in a heap: "#.utf8) }
+
     /// The thread, if this key of the LangGraph saver stands for a value that is stored as a heap.
     var threadWithHeap: [UInt8]? {
         guard key.starts(with: "langgraph/".utf8), value.isEmpty else { return nil }

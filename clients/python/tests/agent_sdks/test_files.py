@@ -14,7 +14,7 @@ from raftd import AsyncClient, Client, Forbidden, NotFound, Unavailable
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdStore
 from testbed.support.backups import target
-from testbed.support.commands import output_of
+from testbed.support.commands import output_of, run
 
 from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
@@ -209,7 +209,8 @@ async def test_export_and_backup(subject, new_cluster, programs, tmp_path, rando
     async with AsyncClient(source.url, timeout=50) as client:
         for name in NAMES:
             await subject.save(subject.open(client), "ada", name, random.randbytes(len(LARGE)))
-    raftctl("export", "all.jsonl", "--endpoints", source.url)
+    status, printed = run(programs.raftctl, "export", "all.jsonl", "--endpoints", source.url, cwd=tmp_path)
+    assert status == 1 and "the contents of the file" in printed
     raftctl("import", "all.jsonl", "--endpoints", imported.url)
     with pytest.raises(NotFound, match="its heap .* is missing"):
         await state(imported)
