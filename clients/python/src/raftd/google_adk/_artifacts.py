@@ -41,7 +41,7 @@ class RaftdArtifactService(BaseArtifactService):
     session. A save then starts `sweep` in the background, at most once an hour. `user:` artifacts never expire."""
 
     def __init__(self, client: AsyncClient, *, prefix: str = "adk/", ttl: float | None = None):
-        self._logs = Conversations(client, prefix, ttl, None)
+        self._chats = Conversations(client, prefix, ttl, None)
         self._unconfirmed: Cache[dict[object, tuple[File, float]]] = Cache(1 << 20)
         """By artifact and contents: the uploads that may have been committed, and when that call failed."""
         self._swept_at: Cache[float] = Cache(1 << 20)
@@ -68,17 +68,17 @@ class RaftdArtifactService(BaseArtifactService):
         record = {"mime_type": _parts.mime_type(part), "metadata": to_jsonable_python(custom_metadata or {})}
         record["part"], source = await asyncio.to_thread(_parts.split, part)
         contents = (source.digest, hash(repr(record)))
-        record |= {"created": get_time(), "expiry": self._logs.ttl and time.time() + self._logs.ttl}
+        record |= {"created": get_time(), "expiry": self._chats.ttl and time.time() + self._chats.ttl}
         self._sweep_if_due(app_name)
 
         upload, failed_at = (self._unconfirmed.get(versions.artifact) or {}).pop(contents, (None, -inf))
         if upload and time.monotonic() < failed_at + RETRY_SECONDS:
             with suppress(UploadClosed):
-                return await self._add(versions, upload, record, contents)
+                return await self._add_version(versions, upload, record, contents)
         self._unconfirmed.put(versions.artifact, None)
-        flag = Put(_state.artifacts_flag(self._logs, app_name, user_id), "true")
+        flag = Put(_state.artifacts_flag(self._chats, app_name, user_id), "true")
         upload = await self._run(versions.files.upload(versions.artifact, source, flag))
-        return await self._add(versions, upload, record, contents)
+        return await self._add_version(versions, upload, record, contents)
 
     async def load_artifact(
         self, *, app_name: str, user_id: str, filename: str, session_id: str | None = None, version: int | None = None
@@ -134,7 +134,7 @@ class RaftdArtifactService(BaseArtifactService):
 
     async def sweep(self, *, app_name: str) -> int:
         """Deletes the app's expired artifacts, and returns how many. It also deletes the heaps that none uses."""
-        files = _state.artifacts(self._logs, app_name)
+        files = _state.artifacts(self._chats, app_name)
         listed = await self._run(read_pages(kv.page(files.records, PAGE_KEYS), Version.of))
         count = 0
         for artifact, group in groupby(reversed(listed), lambda version: version.artifact):
@@ -142,15 +142,15 @@ class RaftdArtifactService(BaseArtifactService):
             user_id, session_id, _ = _ids(artifact)
             if session_id is None or time.time() < (versions[-1].record["expiry"] or inf):
                 continue
-            if await self._logs.client.session(self._logs.name(app_name, user_id, session_id.strip())).info() is None:
+            if await self._chats.client.session(self._chats.name(app_name, user_id, session_id.strip())).info() is None:
                 count += await self._run(Versions(files, artifact).delete(versions))
         await self._run(files.collect())
         await self._run(files.sweep(files.records, in_use={version.file.heap for version in listed}))
         return count
 
-    async def _add(self, versions: Versions, upload: File, record: dict[str, Any], contents: object) -> int:
+    async def _add_version(self, versions: Versions, upload: File, record: dict[str, Any], contents: object) -> int:
         try:
-            async with self._logs.turn(versions.artifact):
+            async with self._chats.turn(versions.artifact):
                 return await self._run(versions.add(upload, record, self._retries(versions)))
         except (Unavailable, asyncio.CancelledError):
             others = self._unconfirmed.get(versions.artifact) or {}
@@ -170,10 +170,10 @@ class RaftdArtifactService(BaseArtifactService):
             try:
                 await self.sweep(app_name=app_name)
             except Exception as error:
-                if not self._logs.client._transport.pools.is_closed:
+                if not self._chats.client._transport.pools.is_closed:
                     logging.getLogger("raftd").warning("deleting expired artifacts failed: %s", str(error))
 
-        if self._logs.ttl and time.monotonic() >= (self._swept_at.get(app_name) or -inf) + SWEEP_SECONDS:
+        if self._chats.ttl and time.monotonic() >= (self._swept_at.get(app_name) or -inf) + SWEEP_SECONDS:
             self._swept_at.put(app_name, time.monotonic())
             self._sweeps.add(task := asyncio.create_task(sweep(), name=f"expiry of the artifacts of {app_name}"))
             task.add_done_callback(self._sweeps.discard)
@@ -183,12 +183,12 @@ class RaftdArtifactService(BaseArtifactService):
             session_id = None
             filename = USER_PREFIX + filename.removeprefix(USER_PREFIX)
         artifact = self._scope(app_name, user_id, session_id) + escaped(filename)
-        return Versions(_state.artifacts(self._logs, app_name), artifact)
+        return Versions(_state.artifacts(self._chats, app_name), artifact)
 
     def _scope(self, app_name: str, user_id: str, session_id: str | None) -> str:
         validate_path_segment(app_name, "app_name")
         validate_path_segment(user_id, "user_id")
-        user = f"{_state.artifacts(self._logs, app_name).records}{escaped(user_id)}/"
+        user = f"{_state.artifacts(self._chats, app_name).records}{escaped(user_id)}/"
         # Token rules and erasure need this prefix in the name of each heap.
         if len(user) > KEPT_STEM:
             raise InputValidationError(f"{user} has more than {KEPT_STEM} characters: shorten app_name or user_id.")
@@ -198,13 +198,13 @@ class RaftdArtifactService(BaseArtifactService):
         return f"{user}{escaped(session_id)}/"
 
     def _retries(self, versions: Versions) -> Retries:
-        return Retries(self._logs.client._transport.cluster, f"artifact {versions.artifact}")
+        return Retries(self._chats.client._transport.cluster, f"artifact {versions.artifact}")
 
     async def _run(self, steps: Steps[T]) -> T:
         try:
-            return await self._logs.client._transport.run(steps)
+            return await self._chats.client._transport.run(steps)
         except Forbidden as error:
-            rules = " ".join(f"--write '{kind}/{self._logs.prefix}*'" for kind in ("kv", "heaps"))
+            rules = " ".join(f"--write '{kind}/{self._chats.prefix}*'" for kind in ("kv", "heaps"))
             error.args = (f"artifacts need a token with {rules}, or with the user's token_rules: {error}",)
             raise
 
