@@ -67,6 +67,7 @@ extension Discovery {
     }
 
     public func answer(_ hello: Hello, _ header: PeerHeader, _ view: View) -> HelloResponse {
+        if !hello.peers.isEmpty { noteFormationHello() }
         if !view.isFormed {
             if clusterJoin != nil, !hello.peers.isEmpty { clusterJoin?.listedAddress = hello.recipientAddress }
             if let answer = formation?.answer(hello, from: header.sender) { return answer }

@@ -23,6 +23,11 @@ extension Discovery {
         }
     }
 
+    /// A founder that lists this node is reachable, so its affiliation need not wait for the next round.
+    func noteFormationHello() {
+        if standing == .checking { listedNodes.advanceRound() }
+    }
+
     func answerAffiliation(to sender: Identity, _ view: View) -> Affiliation {
         // The sender lists this node, so this node may have a conflict too.
         if survey?.noteAsker(sender.instance) == true { listedNodes.advanceRound() }
@@ -52,10 +57,12 @@ extension Discovery {
         survey?.expire(at: address, now: now)
         survey?.olderReleases.remove(address)
         switch result {
-        case .failure(_, isUnreadable: false): break
+        case .failure(_, isUnreadable: false):
+            // The peer may be restarting to form a cluster with this node, which a write here would prevent.
+            if mayStartAfresh(view) { survey?.awaitsDeadline = true }
         case .failure(_, isUnreadable: true):
             survey?.olderReleases.insert(address)
-            survey?.hasMetCluster = true
+            survey?.awaitsDeadline = true
             checkOlderRelease(at: address, view, now: now)
         case .response(let response):
             guard case .affiliation(let peer) = response.body else { break }
@@ -69,7 +76,7 @@ extension Discovery {
         if header.sender.instance == identity.instance {
             listedNodes.ownAddresses.insert(address)
         } else if header.clusterID != .none, header.clusterID != view.clusterID, peer.kind != .waiting {
-            survey?.hasMetCluster = true
+            survey?.awaitsDeadline = true
             if let kind = separation(from: peer, header.sender, at: address, view) {
                 let conflict = PeerSurvey.Conflict(
                     kind: kind, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID,

@@ -30,8 +30,8 @@ struct PeerSurvey {
     var pending: Set<String> = []
     /// The addresses of nodes that cannot read the query. Never iterated.
     var olderReleases: Set<String> = []
-    /// True once a peer may have a cluster. The check then waits for its heartbeats or queries until the deadline.
-    var hasMetCluster = false
+    /// True once a peer may have a cluster, or be about to form one. The check then waits for its messages.
+    var awaitsDeadline = false
     /// The cluster that has found this node in a member's place since its last heartbeat.
     var claimant = ClusterID.none
     /// The lone nodes that list this one, the latest last.
@@ -45,7 +45,7 @@ struct PeerSurvey {
         conflictMilliseconds = max(10_000, 5 * electionMilliseconds)
     }
 
-    func isCheckComplete(now: Instant) -> Bool { now >= checkDeadline || pending.isEmpty && !hasMetCluster }
+    func isCheckComplete(now: Instant) -> Bool { now >= checkDeadline || pending.isEmpty && !awaitsDeadline }
 
     /// Returns false if that node has asked before.
     mutating func noteAsker(_ instance: InstanceID) -> Bool {
