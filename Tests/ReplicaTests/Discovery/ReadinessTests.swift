@@ -1,3 +1,4 @@
+import Diagnostics
 import Raft
 import StateMachine
 import Testing
@@ -27,6 +28,10 @@ import Tiers
         case lagging = "is catching up"
         case justStarted = "does not know the commit index"
         case unpublished = "has not reported its release"
+        case unpromoted = "membership: not a voter yet"
+        case diskFull = "disk: "
+        case uncompacted = "compaction: "
+        case corrupt = "replica-hash: "
 
         /// The requests that may succeed. All others must fail.
         var served: Set<Request> {
@@ -35,8 +40,9 @@ import Tiers
                 .stopping:
                 []
             case .forming, .leaderless, .obstructed: [.staleRead]
-            case .lostEntries, .lagging, .justStarted: [.staleRead, .write]
-            case .unpublished: [.staleRead, .read, .write]
+            case .lostEntries, .lagging, .justStarted, .diskFull: [.staleRead, .write]
+            case .unpublished, .unpromoted, .uncompacted: [.staleRead, .read, .write]
+            case .corrupt: [.write]
             }
         }
     }
@@ -52,7 +58,10 @@ import Tiers
         try simulation.put("key", "value", at: 0)
         simulation.run(forMilliseconds: 500)
         try cause(reason, at: simulation.nodes[2], in: simulation)
-        try simulation.wait { simulation.reason(2).contains(reason.rawValue) && !simulation.nodes[2].isFlushScheduled }
+        try simulation.wait {
+            failures(of: simulation.nodes[2], at: simulation.now).contains { $0.contains(reason.rawValue) }
+                && !simulation.nodes[2].isFlushScheduled
+        }
         let ids = [.get("key", .stale), .get("key"), .put("new", "value")].map { simulation.submit($0, to: 2) }
         try simulation.wait { ids.allSatisfy { simulation.answers[$0] != nil } }
         let served = zip([Request.staleRead, .read, .write], ids).filter { _, id in
@@ -61,6 +70,26 @@ import Tiers
         #expect(Set(served.map(\.0)) == reason.served)
         if reason.served.contains(.write) { #expect(try simulation.get("new", at: 0) == "value") }
         if case .value(let read)? = simulation.answers[ids[1]] { #expect(read?.value == Array("value".utf8)) }
+    }
+
+    /// A new check of `/readyz` needs a ``Reason``.
+    @Test func theReasonsCoverEveryCheck() throws {
+        let simulation = try Simulation.formed()
+        let state = NodeState(status: try simulation.replica(0).status(now: simulation.now), clientAddress: nil)
+        let uncovered = state.checks.map(\.name).filter { name in
+            !Reason.allCases.contains { $0.rawValue.hasPrefix("\(name): ") }
+        }
+        // All reasons without a prefix belong to this one.
+        #expect(uncovered == ["leader"])
+    }
+
+    /// The failed checks of `/readyz`.
+    private func failures(of node: SimulatedNode, at now: Instant) -> [String] {
+        guard let replica = node.replica else { return [] }
+        let state = NodeState(
+            status: replica.status(now: now), clientAddress: nil, diskTrouble: replica.storageTrouble,
+            compactionTrouble: replica.snapshotTrouble, comparison: replica.comparisonStatus)
+        return state.checks.compactMap { check in check.failure.map { "\(check.name): \($0)" } }
     }
 
     private func cause(_ reason: Reason, at node: SimulatedNode, in simulation: Simulation) throws {
@@ -106,10 +135,16 @@ import Tiers
         case .justStarted:
             simulation.kill(2)
             simulation.network.losesRequest = { request, _, _ in request.body == .readIndex }
-        case .unpublished:
+        case .diskFull:
+            node.hasNoSpace = true
+            for _ in 0..<300 { try simulation.put("other", String(repeating: "v", count: 500), at: 0) }
+        case .uncompacted: node.replica?.refuseSnapshot("there is no space")
+        case .corrupt: try simulation.corrupt(2)
+        case .unpublished, .unpromoted:
             try simulation.change(.leave(nodeID: "n3"), at: 0)
             simulation.loseDisk(of: 2)
             node.joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)
+            guard reason == .unpublished else { break }
             simulation.network.losesRequest = { [unowned simulation] request, _, _ in
                 if case .propose = request.body { !simulation.reason(2).contains(reason.rawValue) } else { false }
             }

@@ -259,7 +259,7 @@ extension Simulation {
     fileprivate func comparison(at place: Int) throws -> CorruptionCheck { try replica(place).stateMachine.comparison }
 
     /// This node alone remembers a change that no entry has made. The simulation's own checks look at keys and values only.
-    fileprivate func corrupt(_ place: Int) throws {
+    func corrupt(_ place: Int) throws {
         let replica = try replica(place)
         let position = EventPosition(revision: replica.stateMachine.lastApplied, number: 7)
         let event = Event(position: position, key: Array("key".utf8), kind: .delete)

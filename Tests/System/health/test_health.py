@@ -103,6 +103,7 @@ def test_a_node_that_stops_lets_balancers_notice(started_cluster):
     node.send_signal(SIGTERM)
     eventually("readiness to end", lambda: api(node).ask("GET", "/readyz").status == 503)
     assert api(node).put("key", "value").status == 201
+    assert api(node).get("key").text == api(node).get("key", stale=True).text == "value"
     # A second signal ends the wait, in order.
     assert node.stop() == 0
 
