@@ -83,7 +83,7 @@ package.addLayer(
     in: "Sources/Formats", isPure: true,
     .module("Replay", ["Bytes", "Raft", "Etcd", "StateMachine"]),
     .module("Backups", ["Bytes", "Raft", "StateMachine", "Replay", "TLS"]),
-    .module("Export", ["Bytes", "Raft", "HTTP", "StateMachine", "Replay"]),
+    .module("Export", ["Bytes", "Raft", "HTTP", "StateMachine", "Replay", "TLS"]),
     .module("EtcdImport", ["Bytes", "StateMachine"])
 )
 

@@ -42,7 +42,7 @@ import Testing
         "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
         "Replay": ["Bytes", "Raft", "Etcd", "StateMachine"],
         "Backups": ["Bytes", "Raft", "StateMachine", "Replay", "TLS"],
-        "Export": ["Bytes", "Raft", "HTTP", "StateMachine", "Replay"],
+        "Export": ["Bytes", "Raft", "HTTP", "StateMachine", "Replay", "TLS"],
         "EtcdImport": ["Bytes", "StateMachine"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",

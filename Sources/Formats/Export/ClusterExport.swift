@@ -4,8 +4,15 @@ import HTTP
 public struct ClusterExport {
     /// The most logs whose first pages are requested together. A page has about 4 MiB at most.
     private static let window: Int = 16
-    /// For a log that is truncated or trimmed while it is read.
+    /// For a log that is truncated or trimmed while it is read, and for a file that is replaced.
     private static let maximumAttempts: Int = 20
+
+    /// The reason why one heap cannot be read.
+    public struct HeapFailure: Error {
+        let reason: String
+
+        public init(_ reason: String) { self.reason = reason }
+    }
 
     private struct Log {
         let record: SessionRecord
@@ -34,6 +41,30 @@ public struct ClusterExport {
         let revision = selection.includesKeys ? try currentRevision() : nil
         if selection.includesSessions { try exportSessions() }
         if let revision { try exportKeys(after: revision) }
+    }
+
+    /// Adds the files that ``run()`` has found.
+    /// - Parameter download: throws ``HeapFailure`` if the export can continue without that heap.
+    public func exportFiles(_ download: HeapSource) throws {
+        for file in writer.files { try export(file, download) }
+    }
+
+    private func export(_ file: StoredFile, _ download: HeapSource, attempt: Int = 1) throws {
+        do {
+            try writer.add(file, from: download)
+        } catch let failure as HeapFailure {
+            // A client deletes the heap when it replaces or deletes the file.
+            let response = try cluster.send(HTTPClientRequest(.get, "/v1/kv/\(file.record.key.percentEncoded)"))
+            guard response.status != .notFound else { return }
+            guard response.status == .ok else { throw response.failure }
+            let record = KeyRecord(key: file.record.key, value: response.body)
+            guard let current = StoredFile(record) else { return try writer.add(record) }
+            guard current.heap != file.heap else { return writer.omit(file, because: failure.reason) }
+            guard attempt < Self.maximumAttempts else {
+                return writer.omit(file, because: "it was replaced during each read. Export it from a backup")
+            }
+            try export(current, download, attempt: attempt + 1)
+        }
     }
 
     private func exportSessions() throws {

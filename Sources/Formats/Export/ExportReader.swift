@@ -12,6 +12,17 @@ public struct ExportReader {
         case entry(EntryRecord)
         /// The log is complete.
         case endOfSession(lastTimestamp: UInt64?)
+        case file(StoredFile)
+        case part([UInt8])
+        /// The file is complete.
+        case endOfFile
+    }
+
+    private struct OpenFile {
+        let key: [UInt8]
+        let line: Int
+        let size: UInt64
+        var partBytes: UInt64 = 0
     }
 
     private struct OpenLog {
@@ -28,6 +39,7 @@ public struct ExportReader {
     private let selection: Selection
     private let newPrefix: [UInt8]
     private var log: OpenLog?
+    private var file: OpenFile?
     /// The line of a header whose end line has not come yet.
     private var headerLine: Int?
     private var isEmpty: Bool = true
@@ -98,6 +110,7 @@ public struct ExportReader {
         case "entry": try takeEntry(fields)
         case "session": try takeSession(fields)
         case "key": try takeKey(fields)
+        case "part": try takePart(fields)
         case "header":
             if !isEmpty { try endInput() }
             guard try fields.text(.format) == Array(ExportFormat.name.utf8), let version = try fields.number(.version)
@@ -107,25 +120,41 @@ public struct ExportReader {
             }
             headerLine = lines.number
         case "end":
-            try endLog()
+            try endItem()
             headerLine = nil
             if fields[.complete]?.parsed?.bool == false { isComplete = false }
-        default: throw ExportFailure(#"`type` must be "header", "session", "entry", "key" or "end", in lower case"#)
+        default:
+            throw ExportFailure(#"`type` must be "header", "session", "entry", "key", "part" or "end", in lower case"#)
         }
         isEmpty = false
     }
 
     private mutating func takeKey(_ fields: Fields) throws {
-        try endLog()
-        try fields.allow([.type, .key, .keyBase64, .value, .valueBase64, .ttl])
+        try endItem()
+        try fields.allow([.type, .key, .keyBase64, .value, .valueBase64, .ttl, .fileSize])
         var record = try KeyRecord(fields)
+        file = try fields.number(.fileSize).map { OpenFile(key: record.key, line: lines.number, size: $0) }
         guard selection.includes(key: record.key) else { return }
         record.key = try renamed(record.key, "the key", maximum: Key.maximumEtcdCount)
-        records.append(.key(record))
+        guard file != nil else { return records.append(.key(record)) }
+        guard let stored = StoredFile(record), record.ttl == nil else {
+            throw ExportFailure("a key with `file_size` needs the value of a file, and no `ttl`: export it again")
+        }
+        records.append(.file(stored))
+    }
+
+    private mutating func takePart(_ fields: Fields) throws {
+        guard let key = file?.key else {
+            throw ExportFailure(#"a part must follow a "key" line with `file_size`, or another part"#)
+        }
+        try fields.allow([.type, .dataBase64])
+        guard let bytes = try fields.bytes(.dataBase64) else { throw ExportFailure("a part needs `data_base64`") }
+        file?.partBytes += UInt64(bytes.count)
+        if selection.includes(key: key) { records.append(.part(bytes)) }
     }
 
     private mutating func takeSession(_ fields: Fields) throws {
-        try endLog()
+        try endItem()
         try fields.allow([.type, .session, .firstIndex, .entries, .changedAt, .ttl, .closed, .state])
         guard let name = try fields.text(.session) else { throw ExportFailure("give the log's name in `session`") }
         var record = try SessionRecord(name, fields)
@@ -163,6 +192,19 @@ public struct ExportReader {
         if selection.includes(session: name) { records.append(.entry(EntryRecord(fields))) }
     }
 
+    private mutating func endItem() throws {
+        try endLog()
+        guard let file = file.take(), selection.includes(key: file.key) else { return }
+        guard file.partBytes == file.size else {
+            throw ExportFailure(
+                """
+                the parts of the file \(file.key.shown) have \(file.partBytes) bytes, but line \(file.line) states \
+                \(file.size): export it again
+                """)
+        }
+        records.append(.endOfFile)
+    }
+
     private mutating func endLog() throws {
         guard let log = log.take(), selection.includes(session: log.record.name) else { return }
         if let expected = log.record.entryCount, expected != log.count {
@@ -184,7 +226,7 @@ public struct ExportReader {
                 yourself, add the line {"type":"end"}
                 """)
         }
-        try endLog()
+        try endItem()
     }
 
     private func renamed(_ name: [UInt8], _ subject: String, maximum: Int) throws -> [UInt8] {

@@ -1,7 +1,12 @@
+import Bytes
+
+/// Passes the contents of a heap to `take`, piece by piece.
+public typealias HeapSource = (_ heap: String, _ take: ([UInt8]) throws -> Void) throws -> Void
+
 /// The destination of an export.
 public protocol ExportOutput: AnyObject {
     func write(_ bytes: [UInt8]) throws
-    /// Adds to temporary storage, which holds a large log until it is complete.
+    /// Adds to temporary storage, which holds a large log or file until it is complete.
     func spool(_ bytes: [UInt8]) throws
     /// Empties the temporary storage, into the output if `isKept`.
     func endSpool(isKept: Bool) throws
@@ -11,19 +16,23 @@ public protocol ExportOutput: AnyObject {
     func warn(_ message: String)
 }
 
-/// Writes the lines of an export. A log reaches the output only when all its entries were read.
+/// Writes the lines of an export. A log or file reaches the output only when all of it was read.
 public final class ExportWriter {
     private static let flushBytes: Int = 1 << 20
+    /// Of a file's part, whose line then has about 1 MiB.
+    private static let partBytes: Int = 768 << 10
 
     public private(set) var totals: Totals = Totals()
     /// False if selected data is missing from the export.
     public private(set) var isComplete: Bool = true
     /// The number of LangGraph threads in session logs whose marker keys were exported.
     public private(set) var threadMarkers: Int = 0
+    /// The selected files. The caller adds or omits each, after all keys.
+    public private(set) var files: [StoredFile] = []
     let output: any ExportOutput
     private let spoolBytes: Int
     private var ready: [UInt8]
-    /// The lines of the current log's entries, after those in the spool.
+    /// The lines of the current log's entries or file's parts, after those in the spool.
     private var entries: [UInt8] = []
     private var isSpooling: Bool = false
     /// The beginning of each of those lines.
@@ -31,7 +40,7 @@ public final class ExportWriter {
     /// The LangGraph threads that were reported as incomplete.
     private var incompleteThreads: Set<[UInt8]> = []
 
-    /// - Parameter spoolBytes: the most that is kept of one log in memory.
+    /// - Parameter spoolBytes: the most that is kept of one log or file in memory.
     public init(_ output: any ExportOutput, spoolBytes: Int = 16 << 20) {
         self.output = output
         self.spoolBytes = spoolBytes
@@ -40,9 +49,7 @@ public final class ExportWriter {
 
     /// Discards the entries of a log that was not ended.
     func beginLog(_ name: [UInt8]) throws {
-        if isSpooling { try output.endSpool(isKept: false) }
-        isSpooling = false
-        entries.removeAll(keepingCapacity: true)
+        try discardEntries()
         entryPrefix = Array(#"{"type":"entry""#.utf8)
         entryPrefix.append(.session, text: name)
     }
@@ -51,39 +58,59 @@ public final class ExportWriter {
         entries += entryPrefix
         entries.append(.index, number: index)
         entries += entry.members
-        entries += "}\n".utf8
-        guard entries.count >= spoolBytes else { return }
-        try output.spool(entries)
-        isSpooling = true
-        entries.removeAll(keepingCapacity: true)
+        try endEntry()
     }
 
     func endLog(_ session: SessionRecord) throws {
         session.write(to: &ready)
-        if isSpooling {
-            try flush(from: 0)
-            try output.endSpool(isKept: true)
-            isSpooling = false
-        }
-        ready += entries
         totals.sessions += 1
         totals.entries += session.entryCount ?? 0
-        try flush(from: Self.flushBytes)
+        try writeEntries()
     }
 
     func add(_ key: KeyRecord) throws {
+        if let file = StoredFile(key) { return files.append(file) }
         key.write(to: &ready)
         totals.keys += 1
         if key.marksThreadLog { threadMarkers += 1 }
-        if key.namesFile {
-            omit("the contents of the file \(key.key.shown), which are a heap. See docs/operations/export.md#files")
-        }
         if let thread = key.threadWithHeap, incompleteThreads.insert(thread).inserted {
             omit(
                 "the large values of the LangGraph thread \(thread.shown), which are heaps. Call RaftdSaver.migrate() and export again, or use a backup"
             )
         }
         try flush(from: Self.flushBytes)
+    }
+
+    /// Writes nothing if `read` throws.
+    public func add(_ file: StoredFile, from read: HeapSource) throws {
+        try discardEntries()
+        var size: UInt64 = 0
+        var part: [UInt8] = []
+        func endPart() throws {
+            entries += #"{"type":"part","data_base64":""#.utf8
+            entries += Base64.encode(part).utf8
+            entries.append(UInt8(ascii: "\""))
+            part.removeAll(keepingCapacity: true)
+            try endEntry()
+        }
+        try read(file.heap) { piece in
+            size += UInt64(piece.count)
+            var rest = piece[...]
+            while !rest.isEmpty {
+                let taken = rest.prefix(Self.partBytes - part.count)
+                part += taken
+                rest = rest.dropFirst(taken.count)
+                if part.count == Self.partBytes { try endPart() }
+            }
+        }
+        if !part.isEmpty { try endPart() }
+        file.record.write(to: &ready, fileSize: size)
+        totals.keys += 1
+        try writeEntries()
+    }
+
+    public func omit(_ file: StoredFile, because reason: String) {
+        omit("the file \(file.record.key.shown): \(reason)")
     }
 
     /// Names what is missing, and marks the export as partial.
@@ -95,6 +122,30 @@ public final class ExportWriter {
     public func finish() throws {
         ready += #"{"type":"end","complete":\#(isComplete)}"#.utf8 + [0x0A]
         try flush(from: 0)
+    }
+
+    private func discardEntries() throws {
+        if isSpooling { try output.endSpool(isKept: false) }
+        isSpooling = false
+        entries.removeAll(keepingCapacity: true)
+    }
+
+    private func endEntry() throws {
+        entries += "}\n".utf8
+        guard entries.count >= spoolBytes else { return }
+        try output.spool(entries)
+        isSpooling = true
+        entries.removeAll(keepingCapacity: true)
+    }
+
+    private func writeEntries() throws {
+        if isSpooling {
+            try flush(from: 0)
+            try output.endSpool(isKept: true)
+            isSpooling = false
+        }
+        ready += entries
+        try flush(from: Self.flushBytes)
     }
 
     private func flush(from size: Int) throws {

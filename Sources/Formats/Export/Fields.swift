@@ -15,6 +15,8 @@ enum Field: String, CaseIterable {
     case key, value
     case keyBase64 = "key_base64"
     case valueBase64 = "value_base64"
+    case fileSize = "file_size"
+    case dataBase64 = "data_base64"
     case name, next, epoch, revision, sessions, leases, keys
     case nextIndex = "next_index"
 
@@ -72,9 +74,16 @@ struct Fields {
         }
     }
 
+    func bytes(_ base64: Field) throws -> [UInt8]? {
+        try read(base64, "Base64 with padding") { text in
+            guard text.first == UInt8(ascii: "\"") else { return nil }
+            return Base64.decode(text.dropFirst().dropLast()) ?? text.parsed?.string.flatMap(Base64.decode)
+        }
+    }
+
     /// The bytes that are given either as text or in Base64.
     func bytes(_ field: Field, or base64: Field) throws -> [UInt8] {
-        let decoded = try read(base64, "Base64 with padding") { $0.parsed?.string.flatMap(Base64.decode) }
+        let decoded = try bytes(base64)
         guard decoded == nil || self[field] == nil, let bytes = try decoded ?? text(field) else {
             throw ExportFailure("give either `\(field.rawValue)` or `\(base64.rawValue)`")
         }

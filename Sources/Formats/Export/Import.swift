@@ -20,7 +20,9 @@ public final class Import {
     public private(set) var differing: UInt64 = 0
     public private(set) var rejected: UInt64 = 0
     /// The first line that may not have been imported yet.
-    public var pendingLine: Int? { (logs.map(\.line) + keys.map(\.line)).min() }
+    public var pendingLine: Int? { file?.line ?? (logs.map(\.line) + keys.map(\.line)).min() }
+    /// Needed for input that has files.
+    public var makeUpload: (() throws -> any FileUpload)?
 
     private let cluster: any Cluster
     private let existing: Existing
@@ -31,6 +33,8 @@ public final class Import {
     /// Only the last one may be incomplete.
     private var logs: [LogImport] = []
     private var keys: [KeyImport] = []
+    /// It is imported alone.
+    private var file: FileImport?
     private var byteCount: Int = 0
 
     /// - Parameter runID: random; it names stages and idempotency keys.
@@ -79,8 +83,21 @@ public final class Import {
             byteCount += entry.members.capacity
             guard byteCount >= Self.window.bytes else { return }
         case .endOfSession(let lastTimestamp): logs.last?.end(lastTimestamp: lastTimestamp)
+        case .file(let stored):
+            try flush()
+            guard let makeUpload else { preconditionFailure("a file is imported without `makeUpload`") }
+            file = FileImport(stored, line: line, through: try makeUpload(), to: cluster)
+        case .part(let bytes): try file?.add(bytes)
+        case .endOfFile: try finishFile()
         }
         if logs.count + keys.count >= Self.window.items || byteCount >= Self.window.bytes { try flush() }
+    }
+
+    private func finishFile() throws {
+        guard let task = file else { return }
+        let outcome = try task.finish(overwrites: existing == .overwrite)
+        if count(outcome, "file", task.file.record.key, line: task.line) { imported.keys += 1 }
+        file = nil
     }
 
     private func flush() throws {

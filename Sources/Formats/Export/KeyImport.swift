@@ -14,6 +14,8 @@ final class KeyImport: ImportTask {
     private var replaced: WritePolicy.Replaced
     private let isDryRun: Bool
     private var step: Step = .put
+    /// Set until the heap that the key names was found. Without it, the key would be an unreadable file.
+    private var uncheckedFile: StoredFile?
     private var etcdLease: JSONValue = "0"
     /// The REST API's error, which names the limit.
     private var rejection: ExportFailure?
@@ -23,6 +25,7 @@ final class KeyImport: ImportTask {
         self.line = line
         replaced = policy.replaced
         isDryRun = policy.isDryRun
+        uncheckedFile = StoredFile(record)
         if isDryRun { step = .compare }
         guard !Key.isText(record.key) || record.key.count > Key.maximumCount else { return }
         if isDryRun { outcome = .imported } else { useEtcd() }
@@ -30,6 +33,7 @@ final class KeyImport: ImportTask {
 
     func request() -> HTTPClientRequest? {
         guard outcome == nil else { return nil }
+        if let uncheckedFile { return uncheckedFile.firstByteRequest }
         switch step {
         case .put:
             let query = record.ttl.map {
@@ -63,6 +67,7 @@ final class KeyImport: ImportTask {
     }
 
     func take(_ response: HTTPClientResponse) throws {
+        if let file = uncheckedFile.take() { return try takeHeap(of: file, response) }
         switch step {
         case .put where response.status.hundreds == 2:
             outcome = .imported
@@ -92,6 +97,13 @@ final class KeyImport: ImportTask {
     private var path: String { "/v1/kv/\(record.key.percentEncoded)" }
     /// As etcd's API has it.
     private var key: JSONValue { .string(Base64.encode(record.key)) }
+
+    private func takeHeap(of file: StoredFile, _ response: HTTPClientResponse) throws {
+        guard response.status != .partialContent, response.status != .rangeNotSatisfiable else { return }
+        guard response.status == .notFound else { throw response.failure }
+        let reason = "it is a file whose heap \(Array(file.heap.utf8).shown) is missing: export the file from a backup"
+        outcome = .rejected(ExportFailure(reason).at(line: line))
+    }
 
     private func takeTransaction(_ result: JSONObject) {
         guard result["succeeded"]?.bool == true else {

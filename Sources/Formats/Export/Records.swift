@@ -20,9 +20,6 @@ struct KeyRecord {
             && key.reversed().starts(with: "//0b7040400b704040~".utf8.reversed())
     }
 
-    /// True for a file of the Python client, whose contents are a heap (decision 0063).
-    var namesFile: Bool { value.starts(with: #"{"stored in a heap: "#.utf8) }
-
     /// The thread, if this key of the LangGraph saver stands for a value that is stored as a heap.
     var threadWithHeap: [UInt8]? {
         guard key.starts(with: "langgraph/".utf8), value.isEmpty else { return nil }
@@ -34,13 +31,15 @@ struct KeyRecord {
         return Array(parts[2])
     }
 
-    func write(to line: inout [UInt8]) {
+    /// - Parameter fileSize: the size of the parts that follow the line, if the key is a ``StoredFile``.
+    func write(to line: inout [UInt8], fileSize: UInt64? = nil) {
         line += #"{"type":"key""#.utf8
         for (bytes, field, base64) in [(key, Field.key, Field.keyBase64), (value, .value, .valueBase64)] {
             let isText = Key.isText(bytes)
             line.append(isText ? field : base64, text: isText ? bytes : Array(Base64.encode(bytes).utf8))
         }
         line.append(.ttl, json: ttl.map { JSONValue(milliseconds: $0).encoded[...] })
+        line.append(.fileSize, number: fileSize)
         line += "}\n".utf8
     }
 }

@@ -1,3 +1,4 @@
+import ArgumentParser
 import Export
 import HTTP
 
@@ -21,6 +22,16 @@ extension ClusterClient: Cluster {
                 forgetClientAddresses()
             }
             return try send(request, effect: request.method == .get ? .none : .once)
+        }
+    }
+
+    /// The ``HeapSource`` of an export.
+    func downloadFile(_ heap: String, _ take: ([UInt8]) throws -> Void) throws {
+        let partial: [ExitCode] = [ToolExit.keyAbsent, ToolExit.compareFailed, ToolExit.accessDenied]
+        do {
+            try download(heap, take)
+        } catch let failure as ToolFailure where partial.contains(failure.status) {
+            throw ClusterExport.HeapFailure(failure.message)
         }
     }
 }

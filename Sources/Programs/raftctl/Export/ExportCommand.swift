@@ -97,7 +97,9 @@ struct ExportCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         do {
             try export("the cluster", to: try ExportFile(file)) {
-                try ClusterExport(data.selection, of: client, to: $0).run()
+                let export = ClusterExport(data.selection, of: client, to: $0)
+                try export.run()
+                try export.exportFiles(client.downloadFile)
             }
         } catch let failure as ExportFailure where failure.isDenial {
             throw ToolFailure(

@@ -39,7 +39,9 @@ final class ExportFile: ExportOutput {
         defer { spool = nil }
         guard isKept, let spool else { return }
         try spool.file.flush()
-        try write(contentsOf: spool.file.path)
+        let source = try FileSource(spool.file.path)
+        while let piece = try source.next() { try write(piece) }
+        withExtendedLifetime(spool) {}
     }
 
     func store(_ bytes: [UInt8]) throws -> Range<UInt64> {
@@ -60,11 +62,6 @@ final class ExportFile: ExportOutput {
             throw ToolFailure("the temporary file \(path) was truncated: export again")
         }
         return bytes
-    }
-
-    func write(contentsOf path: String) throws {
-        let source = try FileSource(path)
-        while let piece = try source.next() { try write(piece) }
     }
 
     func warn(_ message: String) {

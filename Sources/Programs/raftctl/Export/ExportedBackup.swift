@@ -34,7 +34,7 @@ enum ExportedBackup {
     }
 
     func export(_ selection: Selection, to writer: ExportWriter) throws {
-        try withSnapshot { source in
+        try withSnapshot { source, backup in
             var size: UInt64 = 0
             do {
                 let packs = try BackupPacks(of: self, snapshot: source, selection)
@@ -51,63 +51,46 @@ enum ExportedBackup {
             } catch let failure as SnapshotFailure {
                 throw ToolFailure("cannot read \(name): \(failure.reason). Check it with raftctl verify")
             }
+            guard !writer.files.isEmpty else { return }
+            try source.rewind()
+            try backup.exportFiles(to: writer)
         }
     }
 
     /// Writes the contents of a heap, after all its chunks were verified.
     func extract(heap: String, to output: ExportFile) throws {
-        let staging = try StagingFolder.temporary()
-        var chunks: [Chunk] = []
-        var wanted: Set<Chunk> = []
-        var paths: [Chunk: String] = [:]
-        func find(in state: StateMachine) throws {
-            guard let found = SnapshotOutline(state).chunks(ofHeap: Array(heap.utf8)) else {
-                throw ToolFailure("\(name) has no heap \(ShownText.shown(heap))", ToolExit.keyAbsent)
+        try BackupHeaps([heap], of: self).read(heap, output.write)
+    }
+
+    private func exportFiles(to writer: ExportWriter) throws {
+        let heaps: BackupHeaps
+        do {
+            heaps = try BackupHeaps(writer.files.map(\.heap), of: self)
+        } catch let failure as ToolFailure {
+            return writer.files.forEach { writer.omit($0, because: failure.message) }
+        } catch let failure as BackupFailure {
+            return writer.files.forEach { writer.omit($0, because: "\(failure)") }
+        }
+        for file in writer.files {
+            if let failure = heaps.failure(of: file.heap) {
+                writer.omit(file, because: failure.message)
+            } else {
+                try writer.add(file, from: heaps.read)
             }
-            chunks = found
-            wanted = Set(found)
-        }
-        func keep(_ chunk: Chunk, _ bytes: [UInt8]) throws {
-            guard wanted.remove(chunk) != nil else { return }
-            let file = try FileSink(staging.newPath())
-            try file.append(bytes)
-            try file.flush()
-            paths[chunk] = file.path
-        }
-        let damage: String?
-        switch self {
-        case .file(let path, let contents):
-            let file = try BackupFile(path, contents: contents, keepsOnlyHeaps: true)
-            try find(in: file.state)
-            damage = try file.readContents(keep).first { wanted.contains($0.chunk) }?.damage
-        case .stored(let stored, let repository):
-            let backup = try RepositoryBackup(stored, in: repository, salvages: true, keepsOnlyHeaps: true)
-            try find(in: backup.state)
-            damage = try backup.copy(wanted, keep).first
-        case .replayed(let backup):
-            try find(in: backup.state)
-            damage = try backup.copy(wanted, keep).first
-        }
-        guard wanted.isEmpty else {
-            let reason =
-                damage.map { "\($0). Use another backup" } ?? "if they were saved separately, give --contents DIR"
-            throw ToolFailure("\(name) lacks the contents of \(ShownText.shown(heap)): \(reason)")
-        }
-        try withExtendedLifetime(staging) {
-            for path in chunks.compactMap({ paths[$0] }) { try output.write(contentsOf: path) }
         }
     }
 
-    /// A pipe is copied to a temporary file first.
-    private func withSnapshot(_ body: (any ByteSource) throws -> Void) throws {
+    /// A pipe is copied to a temporary file first, which `body` gets as the backup.
+    private func withSnapshot(_ body: (any ByteSource, ExportedBackup) throws -> Void) throws {
         switch self {
-        case .stored(let backup, let repository): try repository.withSnapshot(of: backup.id, body)
-        case .replayed(let backup): try body(StateSource(backup.state))
-        case .file(let path, _):
+        case .stored(let backup, let repository): try repository.withSnapshot(of: backup.id) { try body($0, self) }
+        case .replayed(let backup): try body(StateSource(backup.state), self)
+        case .file(let path, let contents):
             let source = try FileSource.open(path)
-            guard !source.isAtStartOfFile else { return try body(source) }
+            guard !source.isAtStartOfFile else { return try body(source, self) }
             let staging = try StagingFolder.temporary()
-            try withExtendedLifetime(staging) { try body(try FileSource(try staging.copy(source))) }
+            let copy = try staging.copy(source)
+            try withExtendedLifetime(staging) { try body(try FileSource(copy), .file(copy, contents: contents)) }
         }
     }
 }

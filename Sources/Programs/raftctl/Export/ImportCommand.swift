@@ -58,6 +58,7 @@ struct ImportCommand: ClusterCommand {
             StandardIO.endProgress()
             Console.complain(warning)
         }
+        job.makeUpload = { try StagedUpload(to: client) }
         do {
             try job.run(&reader, concurrently: concurrently)
         } catch {

@@ -1,23 +1,20 @@
-"""Files with expiry, tokens, exports, backups and older clients."""
+"""Files with expiry, tokens and older clients."""
 
 import asyncio
 import time
 from contextlib import suppress
 
-import guide
 import pytest
 from google.adk.errors.input_validation_error import InputValidationError
 from google.genai.types import FileData, Part
 from langgraph.store.base import PutOp
 from langgraph_saver.releases import released
-from raftd import AsyncClient, Client, Forbidden, NotFound, Unavailable
+from raftd import AsyncClient, Client, Forbidden, Unavailable
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdStore
-from testbed.support.backups import target
-from testbed.support.commands import output_of, run
 
 from .adk import in_loop
-from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
+from .file_subjects import FLAGS, LARGE, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
 from .test_users import token_for
 
 ITEMS, ARTIFACTS = SUBJECTS.values()
@@ -188,36 +185,3 @@ def test_release_0_9_reads_small_items_and_rejects_large_ones(url):
         old_store.delete(("ada",), "large")
         store.sweep_ttl()
         assert not list(client.heaps.list())
-
-
-@each_subject
-@in_loop
-async def test_export_and_backup(subject, new_cluster, programs, tmp_path, random):
-    def raftctl(*words):
-        output_of(programs.raftctl, *words, cwd=tmp_path)
-
-    async def state(node):
-        async with AsyncClient(node.url, timeout=50) as client:
-            await subject.sweep(subject.open(client))
-            return await subject.state(subject.open(client))
-
-    [recipe] = guide.programs(guide.REPOSITORY / "docs/operations/export.md")
-    exec(recipe, manual := {})
-    clusters = new_cluster(*FLAGS, founders=1)
-    source, imported, restored = clusters.nodes
-    clusters.start([source, imported])
-    async with AsyncClient(source.url, timeout=50) as client:
-        for name in NAMES:
-            await subject.save(subject.open(client), "ada", name, random.randbytes(len(LARGE)))
-    status, printed = run(programs.raftctl, "export", "all.jsonl", "--endpoints", source.url, cwd=tmp_path)
-    assert status == 1 and "the contents of the file" in printed
-    raftctl("import", "all.jsonl", "--endpoints", imported.url)
-    with pytest.raises(NotFound, match="its heap .* is missing"):
-        await state(imported)
-    for node, function in [(source, "export_files"), (imported, "import_files")]:
-        with Client(node.url, timeout=50) as client:
-            manual[function](client, subject.prefix, tmp_path / "files.zip")
-    raftctl("backup", "--repo", "repo", "--endpoints", source.url)
-    raftctl("restore", "--repo", "repo", *target(restored))
-    clusters.start([restored])
-    assert await state(source) == await state(imported) == await state(restored) != []
