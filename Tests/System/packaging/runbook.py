@@ -29,6 +29,7 @@ from .pages import (
 
 PAGES = Quotations("runbook.md", "membership.md")
 WIPE = "systemctl stop raftd && rm -r /var/lib/raftd/cluster-*"
+STOP_BACKGROUND_NODE = "kill $! && wait $! && rm -r data"
 START_REPLICA = f"systemctl start raftd\n{HAS_DATA}\nraftctl members  # learner"
 CLUSTER_ID = "raftctl status --output json | jq --raw-output .cluster_id"
 
@@ -66,18 +67,31 @@ def set_up(machines: Machines, members: Machines) -> None:
     follow(machines, [(language, re.sub(r"--peers \S+", f"--peers {peers}", PAGES.note(text)))])
 
 
+def join_and_leave_without_tls(machines: Machines) -> None:
+    """Before the installation, on two nodes that are started by hand."""
+    pair = only(machines, "db1", "db4")
+    for name, machine in pair.items():
+        address = f"10.0.0.{name[-1]}"
+        start = PAGES.take("raftd --node-id db4 --cluster-port").replace("db4", name).replace("10.0.0.4", address)
+        machine.type(f"{start}\nraftctl health --wait 60s --endpoints {address}:7001")
+    pair["db1"].type(f"{PAGES.take('curl --json')}\nraftctl health --wait 60s --endpoints 10.0.0.1:7001  # members=1")
+    type_on_all(pair, STOP_BACKGROUND_NODE)
+
+
 def add_and_remove_a_running_node(machines: Machines, three: Machines) -> None:
     db1, db4 = machines["db1"], machines["db4"]
-    start = PAGES.take("raftd --node-id db4")
-    for join_and_leave in (
-        PAGES.take("umask 077"),
-        f"{PAGES.take('raftctl join db4')}\nraftctl health --wait 60s  # members=4\n{PAGES.take('raftctl leave db4')}",
+    start = PAGES.take("raftd --node-id db4 --cluster-ca")
+    join_with_curl = PAGES.take("umask 077")
+    leave_with_curl = join_with_curl.replace(', "addr": "10.0.0.4:7001"', "").replace("/raft/join", "/raft/leave")
+    for join, leave in (
+        (join_with_curl, leave_with_curl),
+        (PAGES.take("raftctl join db4"), PAGES.take("raftctl leave db4")),
     ):
         db4.type(start)
         wait_for(db4, "curl -s --cacert cluster.pem https://localhost:8001/readyz -w '%{http_code}'", "200$")
-        db1.type(join_and_leave)
+        db1.type(f"{join}\nraftctl health --wait 2m  # members=4\n{leave}")
         check(three)
-        db4.type("kill $! && wait $! && rm -r data")
+        db4.type(STOP_BACKGROUND_NODE)
 
 
 def add_and_remove_a_node(machines: Machines, three: Machines) -> None:
@@ -201,6 +215,7 @@ def fail_over_to_a_replica(machines: Machines, three: Machines) -> None:
 
 def operate(machines: Machines) -> None:
     three = only(machines, "db1", "db2", "db3")
+    join_and_leave_without_tls(machines)
     follow(three, blocks(sections("install.md")[INSTALLATION]))
     machines["db1"].type("raftctl put greeting hello")
     machines["db4"].type("scp 10.0.0.1:cluster.pem .")
