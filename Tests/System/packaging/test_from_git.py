@@ -3,6 +3,7 @@ in an empty package, and the Python client with pip. Then runs the README's exam
 """
 
 import os
+import re
 import signal
 from contextlib import suppress
 from pathlib import Path
@@ -11,6 +12,7 @@ import pytest
 from testbed import children, manual
 from testbed.packages import require_debian
 from testbed.ports import free_base
+from testbed.programs import REPOSITORY
 
 from .systems import publish
 
@@ -27,15 +29,21 @@ def test_the_installed_commit_runs_the_examples_of_the_readme(tmp_path):
     (manifest,) = manual.blocks(PAGE, "swift")
     package = tmp_path / "tools"
     package.mkdir()
-    (package / "Package.swift").write_text(manifest.replace(EXAMPLE_URL, url))
+    (package / "Package.swift").write_text(manifest.replace(EXAMPLE_URL, advised_url("SwiftPM", url)))
     (package / "agent.py").write_text(program)
     commands = [
-        *(block.replace(EXAMPLE_URL, url) for block in manual.blocks(PAGE)),
+        *(block.replace(EXAMPLE_URL, advised_url("pip", url)) for block in manual.blocks(PAGE)),
         *(f"command -v {binary}  # /tools/.build/\n" for binary in ("raftd", "raftctl")),
         manual.on_ports(free_base(manual.PORTS), manual.blocks("README.md")[-1]),
         "venv/bin/python agent.py  # You said: My name is Ada.\n",
     ]
     assert run_commands("".join(commands), package) == 0, f"the last command failed. It is from {PAGE} or README.md"
+
+
+def advised_url(tool: str, url: str) -> str:
+    """The `file://` URL in the form that the page gives for the tool. SwiftPM rejects a host; pip 23.2 can need one."""
+    (form,) = re.findall(rf"{tool}\s+`(file:\S*)/PATH`", (REPOSITORY / PAGE).read_text())
+    return form + url.removeprefix("file://")
 
 
 def run_commands(commands: str, folder: Path) -> int:
