@@ -39,6 +39,8 @@ class Request:
     lane: Lane = Lane.CALL
     reads: tuple[str, bytes] | None = None
     """The kind and name of what it reads, if a 404 can mean that this is absent. See `thing`."""
+    meanwhile: Callable[[], None] | None = None
+    """Work to do while the node prepares its response. Each attempt calls it after sending."""
 
     @property
     def is_write(self) -> bool:
@@ -46,7 +48,15 @@ class Request:
 
     def with_headers(self, headers: Mapping[str, str]) -> "Request":
         return Request(
-            self.subject, self.method, self.path, headers, self.body, self.is_transfer, self.lane, self.reads
+            self.subject,
+            self.method,
+            self.path,
+            headers,
+            self.body,
+            self.is_transfer,
+            self.lane,
+            self.reads,
+            self.meanwhile,
         )
 
 

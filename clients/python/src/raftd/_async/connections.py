@@ -52,6 +52,8 @@ class Connection:
             self._is_request_sent = await self._write(head + body, deadline)
         else:
             self._is_request_sent = await self._write(head, deadline) and await self._write_body(body, deadline)
+        if request.meanwhile:
+            request.meanwhile()
         while not self.response.status:
             await self._receive(deadline)
 

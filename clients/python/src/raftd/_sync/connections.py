@@ -54,6 +54,8 @@ class Connection:
             self._is_request_sent = self._write(head + body, deadline)
         else:
             self._is_request_sent = self._write(head, deadline) and self._write_body(body, deadline)
+        if request.meanwhile:
+            request.meanwhile()
         while not self.response.status:
             self._receive(deadline)
 

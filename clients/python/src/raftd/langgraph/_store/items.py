@@ -5,7 +5,7 @@ exceeds the value limit, the item is a file, whose heap has the rest of the valu
 """
 
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from itertools import accumulate, pairwise
@@ -44,15 +44,17 @@ def item_key(namespace: Namespace, name: str) -> str:
 
 def place_of(key: str) -> tuple[Namespace, str]:
     """The namespace and the name in the key of an item."""
-    *labels, name = (unquote(segment, errors="surrogatepass") for segment in key.removeprefix(ROOT).split("/"))
-    return tuple(labels), name[1:]
+    *labels, name = key.removeprefix(ROOT).split("/")
+    return tuple(map(_decoded, labels)), _decoded(name)[1:]
 
 
-def read_entries(keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
-    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB."""
+def read_entries(keys: Sequence[str], note: Callable[[int], None] = lambda _: None) -> Steps[list[KeyValue | None]]:
+    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB.
+    `note` gets its revision."""
     if len(keys) > MAX_SINGLE_READS:
         result = yield from unless(lambda response: response.status >= 400, transaction([], [*map(Get, keys)], []))
         if result:
+            note(result.revision)
             return [each if isinstance(each, KeyValue) else None for each in result.results]
     entries = []
     for key in keys:
@@ -64,7 +66,13 @@ def _encoded(text: str) -> str:
     return quote(text, safe="", errors="surrogatepass")
 
 
-@dataclass(frozen=True)
+def _decoded(segment: str) -> str:
+    """The first step is a shortcut for paths, which rarely have another escape."""
+    segment = segment.replace("%2F", "/")
+    return unquote(segment, errors="surrogatepass") if "%" in segment else segment
+
+
+@dataclass
 class Header:
     """What is known of an item without its serializer. Times are seconds since 1970, by the writer's clock."""
 
@@ -82,9 +90,9 @@ class Header:
     """In bytes."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class StoredItem:
-    """An item with its key in raftd."""
+    """An item with its key in raftd. It and its header are never modified, but frozen ones are slow to create."""
 
     key: str
     header: Header
@@ -96,10 +104,10 @@ class StoredItem:
     @classmethod
     def read(cls, entry: KeyValue) -> "StoredItem":
         text, rest = entry.value.split(b"\n", 1)
-        line = json.loads(text)
-        line.pop(FILE_MEMBER, None)
-        header = Header(**line | {"first_revision": line["first_revision"] or entry.revision})
-        return cls(entry.key, header, rest, entry.revision, File.of(entry))
+        line = json.loads(text.decode())
+        file = File.of(entry) if line.pop(FILE_MEMBER, None) else None
+        line["first_revision"] = line["first_revision"] or entry.revision
+        return cls(entry.key, Header(**line), rest, entry.revision, file)
 
     def __bytes__(self) -> bytes:
         members = vars(self.header)

@@ -1,4 +1,4 @@
-"""Reads items through bounded caches. Each search lists the keys' revisions, so it never uses a stale item."""
+"""Reads items through bounded caches. Each search validates them, so it never uses a stale item."""
 
 import re
 from collections.abc import Sequence
@@ -11,8 +11,9 @@ from ... import KeyValue
 from ... import _keys as kv
 from ..._cache import Cache
 from ..._messages import Answer, Call, Page
-from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to, read_pages
+from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to
 from .items import StoredItem, read_entries
+from .pages import entries_of, scan_pages
 
 Revisions = Page[tuple[str, int]]
 
@@ -21,6 +22,8 @@ ITEMS_BYTES = 48 * 1024 * 1024
 FILES_BYTES = 32 * 1024 * 1024
 HEADER_BYTES = 800
 """The approximate memory of a listed item, without its key and vector sizes."""
+MAX_UNPROBED = 100
+"""For a longer listing, a page of one key first shows whether anything in the cluster has changed."""
 
 _REVISION = re.compile(rb'\{"revision":(\d+),')
 
@@ -38,7 +41,7 @@ class Listing:
     """The items under a prefix."""
 
     moment: Moment
-    """Of the first page of its latest validation."""
+    """It has every write up to this one."""
     items: list[StoredItem]
     """Without bodies, most recently updated first."""
     pages: dict[bytes, Revisions] = field(default_factory=dict)
@@ -47,6 +50,11 @@ class Listing:
     @cached_property
     def first_expiry(self) -> float:
         return min((item.header.expiry or inf for item in self.items), default=inf)
+
+    def note_read(self, revision: int) -> None:
+        """A transaction that only reads also takes a revision. That alone does not outdate the listing."""
+        if (moment := self.moment).revision == revision - 1:
+            self.moment = Moment(moment.cluster, revision)
 
 
 class Reader:
@@ -72,7 +80,7 @@ class Reader:
         for each in listed:
             if (cached := self._items.get((listing.moment.cluster, each.key))) and cached.revision >= each.revision:
                 found[each.key] = cached
-        entries = yield from read_entries([each.key for each in listed if each.key not in found])
+        entries = yield from read_entries([each.key for each in listed if each.key not in found], listing.note_read)
         found |= {entry.key: self._cached(listing.moment.cluster, entry) for entry in entries if entry}
         return [found[each.key] for each in listed if each.key in found]
 
@@ -87,19 +95,26 @@ class Reader:
         return replace(item, body=item.body + rest, file=None)
 
     def _scan(self, prefix: str) -> Steps[Listing]:
-        call = kv.page(prefix, LARGEST_PAGE)
-        moment, page = yield from answer_to(Call(call.request, lambda each: (_moment(each), call.read(each))))
-        listed = partial(self._listed, moment.cluster)
-        return Listing(moment, [*map(listed, page.items), *(yield from read_pages(page.next, listed))])
+        moments: list[Moment] = []
+        items: list[StoredItem] = []
+
+        def take(response: Answer) -> None:
+            moments.append(_moment(response))
+            items.extend(self._listed(moments[0].cluster, entry) for entry in entries_of(response))
+
+        yield from scan_pages(prefix, LARGEST_PAGE, take)
+        return Listing(moments[0], items)
 
     def _updated(self, prefix: str, known: Listing) -> Steps[Listing | None]:
         """None if a scan is cheaper, or the cluster is another one."""
+        if len(known.items) > MAX_UNPROBED and known.moment.revision:
+            moment = yield from answer_to(Call(kv.revisions(prefix, 1).request, _moment))
+            if moment == known.moment:
+                return known
         pages: dict[bytes, Revisions] = {}
 
         def read(call: Call[Revisions], response: Answer) -> tuple[Moment, Call[Revisions] | None]:
             moment = _moment(response)
-            if not pages and moment.revision and moment == known.moment:
-                return moment, None
             text = response.body.partition(b",")[2] if moment.revision else response.body
             page = pages[text] = known.pages.get(text) or call.read(response)
             return moment, page.next
@@ -110,7 +125,7 @@ class Reader:
             return None
         while call:
             _, call = yield from answer_to(Call(call.request, partial(read, call)))
-        if not pages or pages.keys() == known.pages.keys():
+        if pages.keys() == known.pages.keys():
             known.moment = moment
             return known
         revisions = dict(pair for page in pages.values() for pair in page.items)
@@ -118,10 +133,11 @@ class Reader:
         if 2 * len(items) < len(revisions):
             return None
         changed = sorted(revisions.keys() - {item.key for item in items})
+        listing = Listing(moment, items, pages)
         for start in range(0, len(changed), LARGEST_TRANSACTION):
-            entries = yield from read_entries(changed[start : start + LARGEST_TRANSACTION])
-            items += [self._listed(moment.cluster, entry) for entry in entries if entry]
-        return Listing(moment, items, pages)
+            entries = yield from read_entries(changed[start : start + LARGEST_TRANSACTION], listing.note_read)
+            listing.items += [self._listed(moment.cluster, entry) for entry in entries if entry]
+        return listing
 
     def _listed(self, cluster: str | None, entry: KeyValue) -> StoredItem:
         item = self._cached(cluster, entry)

@@ -1,0 +1,101 @@
+"""What the pages of a search request from a real node."""
+
+import asyncio
+import sys
+from uuid import uuid4
+
+import pytest
+from langgraph.store.base import PutOp
+from raftd import AsyncClient, Client
+from raftd.langgraph import RaftdStore
+from raftd.langgraph._store import pages
+
+COUNT, PAGE = 400, 20
+
+
+@pytest.fixture
+def client(node):
+    with Client(node.url, timeout=50) as client:
+        yield client
+
+
+@pytest.fixture
+def folder(client, monkeypatch):
+    """Its items exceed the cache."""
+    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_BYTES", 5000)
+    namespace = (uuid4().hex,)
+    RaftdStore(client).batch(PutOp(namespace, str(number), {"n": number}) for number in range(COUNT))
+    return namespace
+
+
+def test_pages_beyond_the_cache_do_not_list_the_keys_again(client, folder, monkeypatch):
+    def count_keys(step):
+        response = send(step)
+        listed.append(response.body.count(b'"key"') * ("values=false" in step.request.path))
+        return response
+
+    send, listed = client._transport.send, []
+    monkeypatch.setattr(client._transport, "send", count_keys)
+    store = RaftdStore(client)
+    found = [item for offset in range(0, COUNT, PAGE) for item in store.search(folder, limit=PAGE, offset=offset)]
+    assert [item.value["n"] for item in found] == list(range(COUNT))
+    # A node's own writes also change the revision.
+    assert sum(listed) < 5 * COUNT
+
+
+@pytest.mark.parametrize("is_before", [True, False], ids=["before", "after"])
+def test_a_write_next_to_the_read_of_a_page_is_seen(node, client, folder, monkeypatch, is_before):
+    def send_and_write(step):
+        if not step.request.is_write:
+            return send(step)
+        response = None if is_before else send(step)
+        other.put(f"langgraph/store/{folder[0]}/!new", value)
+        return response or send(step)
+
+    send, store = client._transport.send, RaftdStore(client)
+    value = client.get(f"langgraph/store/{folder[0]}/!0").value
+    with Client(node.url, timeout=50) as other, monkeypatch.context() as patch:
+        patch.setattr(client._transport, "send", send_and_write)
+        assert "new" not in [item.key for item in store.search(folder)]
+    assert store.search(folder)[0].key == "new"
+
+
+@pytest.mark.parametrize("has_pydantic", [True, False])
+def test_a_scan_returns_text_and_bytes(client, random, monkeypatch, request, has_pydantic):
+    if not has_pydantic:
+        monkeypatch.setitem(sys.modules, "pydantic_core", None)
+    pages._decoder.cache_clear()
+    request.addfinalizer(pages._decoder.cache_clear)
+    assert bool(pages._decoder()) == has_pydantic
+    prefix, found = uuid4().hex, []
+    for number, value in enumerate([b"", '"next":"ü"}'.encode(), *(random.randbytes(size) for size in range(60, 66))]):
+        client.put(f'{prefix}/{number}"next":', value)
+    client._transport.run(pages.scan_pages(prefix, 3, lambda response: found.extend(pages.entries_of(response))))
+    assert found == list(client.list(prefix))
+
+
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+def test_a_page_is_parsed_while_the_next_one_is_requested(node, folder, kind):
+    def take(_):
+        events.append("take")
+
+    def noting(steps):
+        response = None
+        for _ in range(2):
+            call = steps.send(response)
+            events.append("request")
+            response = yield call
+            events.append("response")
+
+    async def scan():
+        async with AsyncClient(node.url, timeout=50) as client:
+            await client._transport.run(steps)
+
+    events = []
+    steps = noting(pages.scan_pages(f"langgraph/store/{folder[0]}/", PAGE, take))
+    if kind is Client:
+        with Client(node.url, timeout=50) as client:
+            client._transport.run(steps)
+    else:
+        asyncio.run(scan())
+    assert events == ["request", "response", "request", "take", "response"]
