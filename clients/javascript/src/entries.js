@@ -37,6 +37,11 @@ export function encodeEntry({ id, data }) {
   return { id, ...encode(data) };
 }
 
+/** @param {(NewEntry | object)[]} entries An object without `data` is the message itself. */
+export function encodeAll(entries) {
+  return entries.map((each) => encodeEntry("data" in each ? each : { data: each }));
+}
+
 /**
  * The body of a write. An entry that the server would reject as `data` is sent as `data_text`.
  * @param {EncodedEntry[]} entries @param {Changes} changes @param {object} [more] Further members.

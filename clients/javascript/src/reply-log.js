@@ -4,6 +4,7 @@
 // that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that
 // log is closed or gone.
 
+import { checkCapacity, growthOf, sizeOf } from "./capacity.js";
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { encodeEntry } from "./entries.js";
 import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter, Unavailable } from "./errors.js";
@@ -65,11 +66,12 @@ export class ReplyLog {
       if (guard === "*" ? !chat.revision : String(guard ?? chat.revision) !== String(chat.revision)) return chat;
       const changes = this.storesMessage ? question : await this.#withPendingTtl(question, chat, state, ttl);
       const write = { ...changes, set: { ...changes.set, reply: this.id } };
-      if (pointerOf(chat.state)) await this.#checkWrite(write);
+      const current = pointerOf(chat.state);
+      if (current) await this.#sibling(current).#checkSuccessor(write, chat);
       if (!info) await this.log.write({ set: state, ttl, ifRevision: 0 });
       else if (!hasLog && !info.writer) await this.#countStarts(info, 1);
       hasLog = true;
-      await this.chat.write({ ...write, ifRevision: await this.#supersede(chat) });
+      await this.chat.write({ ...write, ifRevision: await this.#supersede(chat, (guard ?? "*") !== "*") });
       return null;
     }).catch(async (error) => {
       if (!(error instanceof Unavailable || error?.outcomeUnknown)) await withdraw();
@@ -83,16 +85,30 @@ export class ReplyLog {
   }
 
   /**
-   * Changes nothing, and throws what the write would, except for its condition and --max-session-size.
-   * @param {import("./reply.js").Question} write
+   * Changes nothing, and throws what the write would after this reply is superseded, except for its condition.
+   * @param {import("./reply.js").Question} write @param {Transcript} chat
    */
-  async #checkWrite(write) {
+  async #checkSuccessor(write, chat) {
     await this.chat.write({ ...write, ifRevision: IMPOSSIBLE_REVISION })
       .catch((error) => isMismatch(error) || Promise.reject(error));
     // Nodes check the state's size before they look for the stage.
     const staged = { id: await uniqueId(), count: 0 };
     await this.chat._writeEncoded([], { set: write.set, unset: write.unset }, { staged })
       .catch((error) => error instanceof Conflict || Promise.reject(error));
+    let growth = await growthOf(this.chat, write, chat);
+    const keepsPartial = (write.truncate ?? Infinity) > chat.nextIndex && (await this.log.info())?.state?.keep_partial;
+    const partial = keepsPartial && await this.#message({ status: "superseded", reason: null });
+    if (partial) {
+      const size = sizeOf([partial]);
+      // One that does not fit is dropped.
+      growth += await checkCapacity(this.chat, size).then(() => size, () => 0);
+    }
+    await checkCapacity(this.chat, growth);
+  }
+
+  /** @param {string} id */
+  #sibling(id) {
+    return new ReplyLog(this.#transport, this.chat, this.#conversation, id);
   }
 
   /** Deletes the log after a rejected start, unless another start relies on it. */
@@ -134,12 +150,16 @@ export class ReplyLog {
 
   /**
    * Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it.
-   * @param {Transcript} chat
+   * @param {Transcript} chat @param {boolean} isConditional
    */
-  async #supersede(chat) {
+  async #supersede(chat, isConditional) {
     const id = pointerOf(chat.state);
     if (!id) return chat.revision;
-    await new ReplyLog(this.#transport, this.chat, this.#conversation, id).end("superseded");
+    const before = await this.#head();
+    if (isConditional && before.revision !== chat.revision) return chat.revision;
+    const previous = this.#sibling(id);
+    if (pointerOf(before.state) === id) await previous.log._stopAt(closeReason("superseded"), "*");
+    await previous.settle(await previous.log.info());
     const after = await this.#head();
     const added = after.nextIndex - chat.nextIndex;
     const hasSameEntries = after.epoch === chat.epoch && (added === 0 || (added === 1 && after.entries[0]?.id === id));

@@ -14,7 +14,7 @@ import {
 } from "./arguments.js";
 import { deleteAttachments } from "./attachments.js";
 import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
-import { encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
+import { encodeAll, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
 import { Follower } from "./follower.js";
 import { parse } from "./json.js";
@@ -436,8 +436,3 @@ export class Session {
 
 takeNoOptions(Session, ["reply", "currentReply"]);
 allowAsCallbacks(Session, "fork", "trim");
-
-/** @param {(NewEntry | object)[]} entries */
-function encodeAll(entries) {
-  return entries.map((each) => encodeEntry("data" in each ? each : { data: each }));
-}

@@ -2,6 +2,8 @@
 export function entryOf(members: any): Entry;
 /** @param {NewEntry} entry @returns {EncodedEntry} */
 export function encodeEntry({ id, data }: NewEntry): EncodedEntry;
+/** @param {(NewEntry | object)[]} entries An object without `data` is the message itself. */
+export function encodeAll(entries: (NewEntry | object)[]): EncodedEntry[];
 /**
  * The body of a write. An entry that the server would reject as `data` is sent as `data_text`.
  * @param {EncodedEntry[]} entries @param {Changes} changes @param {object} [more] Further members.

@@ -1,16 +1,19 @@
 """A rejected `start` changes nothing, in either client."""
 
 import asyncio
+from bisect import bisect
+from contextlib import ExitStack
 from unittest.mock import patch
 from uuid import uuid4
 
 import pytest
 from javascript_actor import javascript
-from raftd import AsyncClient, Client, InvalidRequest, Message, Put, RaftdError
+from raftd import AsyncClient, Client, InvalidRequest, Message, Put, RaftdError, SessionChanged
 from replies import stored
 from testbed.cluster import Cluster
 
 LIMIT = 600_000
+SESSION_LIMIT = 8000
 LARGE = "x" * (LIMIT - 1000)
 REJECTED = {
     "message": {"append": [{"text": LARGE * 2}]},
@@ -33,7 +36,36 @@ def url(programs, tmp_path_factory):
         yield cluster.nodes[0].url
 
 
-def check_rejections(url, starts):
+@pytest.fixture(scope="module")
+def small_url(programs, tmp_path_factory):
+    flags = [f"--max-session-size={SESSION_LIMIT}"]
+    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
+        cluster.start()
+        yield cluster.nodes[0].url
+
+
+@pytest.fixture(params=["python", pytest.param("javascript", marks=[pytest.mark.debian("nodejs"), pytest.mark.ci])])
+def starter(request):
+    """Takes a URL. Returns a function that starts the reply `new`, and returns False if that is rejected."""
+
+    def in_python(chat, options):
+        keys = [Put(each["put"], each["value"]) for each in options.get("keys", [])]
+        try:
+            chat.reply("new").start(**options | {"keys": keys})
+        except RaftdError:
+            return False
+        return True
+
+    def in_javascript(url):
+        run = stack.enter_context(javascript(url))
+        return lambda chat, options: run(IN_JAVASCRIPT, chat=chat.name, options=options)
+
+    with ExitStack() as stack:
+        yield in_javascript if request.param == "javascript" else lambda _: in_python
+
+
+def test_a_rejected_start_changes_nothing(url, starter):
+    starts = starter(url)
     with Client(url) as client:
         for name, options in REJECTED.items():
             chat = client.session(uuid4().hex)
@@ -47,23 +79,68 @@ def check_rejections(url, starts):
             assert starts(chat, {}) and chat.current_reply().id == "new" and not stored(chat), name
 
 
-def test_python(url):
-    def starts(chat, options):
-        keys = [Put(each["put"], each["value"]) for each in options.get("keys", [])]
-        try:
-            chat.reply("new").start(**options | {"keys": keys})
-        except RaftdError:
-            return False
-        return True
+@pytest.mark.parametrize("case", ["append", "several", "set", "truncate", "partial", "excessive partial"])
+def test_a_start_beyond_the_size_of_a_log_keeps_the_open_reply(small_url, starter, case):
+    def options(size):
+        text = "ü" * (size // 2) + "x" * (size % 2)
+        return {
+            "several": {"append": [{"text": "short"}] * 3 + [{"text": text}]},
+            "set": {"set": {"title": text}},
+            "truncate": {"truncate": 1, "append": [{"text": text}]},
+        }.get(case, {"append": [{"text": text}]})
 
-    check_rejections(url, starts)
+    def accepts(size, is_stopped):
+        chat = client.session(uuid4().hex)
+        chat.reply("old").start(append=["x" * 1000] * 2, set={"title": "x" * 500}, keep_partial="partial" in case)
+        old = client.session(chat.reply("old").name)
+        old.write(append=["x" * (SESSION_LIMIT - 1000 if case == "excessive partial" else 700)])
+        if is_stopped:
+            old.stop("superseded")
+            chat.current_reply()
+        if starts(chat, options(size)):
+            return True
+        assert is_stopped or [chat.reply(id).read().status for id in ("old", "new")] == ["open", "gone"]
+        return False
+
+    starts = starter(small_url)
+    with Client(small_url) as client:
+        too_large = bisect(range(SESSION_LIMIT), False, key=lambda size: not accepts(size, is_stopped=True))
+        assert [accepts(too_large + excess, is_stopped=False) for excess in (-64, 0, 1000)] == [True, False, False]
+
+
+def test_a_write_during_the_checks_keeps_the_open_reply(url, monkeypatch):
+    def write_first(step):
+        if step.request.is_write and not stored(rival):
+            rival.write(append=["rival"])
+        return send(step)
+
+    with Client(url) as client, Client(url) as other:
+        chat, send = client.session(uuid4().hex), client._transport.send
+        rival = other.session(chat.name)
+        chat.reply("old").start()
+        monkeypatch.setattr(client._transport, "send", write_first)
+        with pytest.raises(SessionChanged):
+            chat.reply("new").start(append=["late"], if_revision=chat.read().revision)
+        assert [chat.reply(id).read().status for id in ("old", "new")] == ["open", "gone"]
 
 
 @pytest.mark.debian("nodejs")
 @pytest.mark.ci
-def test_javascript(url):
-    with javascript(url) as run:
-        check_rejections(url, lambda chat, options: run(IN_JAVASCRIPT, chat=chat.name, options=options))
+def test_a_write_during_the_checks_keeps_the_open_reply_in_javascript(url):
+    program = """
+        const session = client.session(chat), { revision } = await session.read(), write = session.write.bind(session);
+        session.write = async (options) => {
+            session.write = write;
+            await write({ append: [{ data: "rival" }] });
+            return await write(options);
+        };
+        return await session.reply("new").start({ ifRevision: revision }).catch((error) => error.code);
+    """
+    with Client(url) as client, javascript(url) as run:
+        chat = client.session(uuid4().hex)
+        chat.reply("old").start()
+        assert run(program, chat=chat.name) == "revision_mismatch"
+        assert [chat.reply(id).read().status for id in ("old", "new")] == ["open", "gone"]
 
 
 @pytest.mark.parametrize("question", [[LARGE] * 2, ["short"] * 1001], ids=["large", "many"])

@@ -7,6 +7,7 @@ from functools import partial
 from math import inf
 
 from .. import _attachments as attachments
+from .. import _json
 from .. import _session_views as views
 from .. import _session_writes as writes
 from .. import _sessions as sessions
@@ -16,12 +17,15 @@ from .._lease import Claim
 from .._messages import Answer, Call
 from .._session_views import PAGE_ENTRIES, KnownIds, SessionContents, View
 from .._session_writes import MAX_ENTRIES, Message, StaleStage, Write, WriteResult
-from .._sessions import Entry, SessionInfo, Unset, entry_of
+from .._sessions import UNSET, Entry, SessionInfo, Unset, entry_of
 from .._stages import Stage, is_too_large, parts
 from .steps import Cleanup, Retries, Steps, answer_to, fenced, read_pages
 
 CATCH_UP_ENTRIES = 50
 """The first page of a reader that has seen the log before."""
+ENTRY_OVERHEAD_BYTES = 30
+"""What a node adds to an entry's size, within a few bytes."""
+IMPOSSIBLE_INDEX = 2**53 - 1
 
 
 class Log:
@@ -163,6 +167,27 @@ class Log:
         with suppress(StaleStage, LogClosed, LogHasWriter):
             yield replace(writes.write(self.name, state.body), needs_key=False)
 
+    def growth(self, change: Write, head: SessionContents) -> Steps[int]:
+        """The approximate bytes that the write adds to the log's size."""
+        state = {name: value for name, value in head.state.items() if name not in change.unset} | dict(change.set)
+        growth = size_of(change.append) + _json_size(state) - _json_size(head.state)
+        if change.truncate is not None and change.truncate < head.next_index:
+            removed = (yield from self.read(last=head.next_index - change.truncate)).entries
+            growth -= size_of([Message(each.code or each.data, each.id) for each in removed])
+        return growth
+
+    def check_capacity(self, growth: int) -> Steps[None]:
+        """Raises InvalidRequest if these bytes and one more empty entry would exceed --max-session-size. It changes
+        nothing: nodes check that limit before the index of a step. Other errors are left to the real write."""
+        if growth <= 0:
+            return
+        step = sessions.append(self.name, UNSET, code=" " * growth, output_heap="-", expected_index=IMPOSSIBLE_INDEX)
+        try:
+            yield replace(step, needs_key=False)
+        except RaftdError as error:
+            if isinstance(error, InvalidRequest) and error.code == "log_too_large":
+                raise
+
     def _check_request(self, change: Write) -> Steps[None]:
         """Entries that `write` would stage are checked in parts."""
         if len(change.append) <= MAX_ENTRIES:
@@ -214,6 +239,15 @@ class Log:
                 if revision is not None:
                     raise
                 yield retries.pause()
+
+
+def size_of(messages: Sequence[Message]) -> int:
+    """The approximate bytes that they take in a log."""
+    return sum(ENTRY_OVERHEAD_BYTES + len((each.id or "").encode()) + _json_size(each.data) for each in messages)
+
+
+def _json_size(data: object) -> int:
+    return len(_json.dumps(data).encode())
 
 
 def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, bool]]:

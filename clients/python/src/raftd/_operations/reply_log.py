@@ -21,7 +21,7 @@ from .._replies import POINTER, ReplyInfo, ReplyStatus
 from .._session_views import SessionContents
 from .._session_writes import Message, Write, closure
 from .._sessions import UNSET, SessionInfo, Unset
-from .log import Log
+from .log import Log, size_of
 from .steps import Retries, Steps, answer_to
 
 ABANDONED = ReplyInfo("failed", replies.OVERDUE)
@@ -77,14 +77,14 @@ class ReplyLog:
                     raise writes.changed(subject, chat.revision or None)
                 write = yield from self._with_ttl(question, chat, state["keep_partial"], ttl)
                 if current:
-                    yield from self.chat.check_write(write)
+                    yield from self._sibling(current)._check_successor(write, chat)
                 with suppress(SessionChanged):
                     if info is None:
                         yield from self.log.write(Write(set=state, ttl=ttl), 0)
                     elif not has_log and not info.writer:
                         yield from self.log.write(Write(set={"starts": _starts(info) + 1}), info.revision)
                     has_log = True
-                    revision = yield from self._supersede(chat)
+                    revision = yield from self._supersede(chat, is_conditional=if_revision is not None)
                     # Superseding may add a pending message, so it takes another round.
                     if not (self.framework and current):
                         yield from self.chat.write(write, revision)
@@ -97,6 +97,23 @@ class ReplyLog:
                 with suppress(RaftdError, RuntimeError):
                     yield from self._withdraw()
             raise
+
+    def _check_successor(self, write: Write, chat: SessionContents) -> Steps[None]:
+        """Changes nothing, and raises what the write would after this reply is superseded."""
+        yield from self.chat.check_write(write)
+        growth = yield from self.chat.growth(write, chat)
+        if write.truncate is None or write.truncate > chat.next_index:
+            info = yield from self.log.info()
+            keeps_partial = bool(info and (info.state or {}).get("keep_partial"))
+            if partial := (yield from self._message(ReplyInfo("superseded"), keeps_partial)):
+                # One that does not fit is dropped.
+                with suppress(InvalidRequest):
+                    yield from self.chat.check_capacity(size := size_of([partial]))
+                    growth += size
+        yield from self.chat.check_capacity(growth)
+
+    def _sibling(self, id: str) -> "ReplyLog":
+        return ReplyLog(self.chat, self._conversation, id, self.framework)
 
     def _withdraw(self) -> Steps[None]:
         """Deletes the log after a rejected start, unless another start relies on it."""
@@ -142,11 +159,17 @@ class ReplyLog:
             yield retries.pause()
         raise writes.changed(subject, chat.revision or None)
 
-    def _supersede(self, chat: SessionContents) -> Steps[int]:
+    def _supersede(self, chat: SessionContents, is_conditional: bool) -> Steps[int]:
         """Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it."""
         if (id := replies.pointer_of(chat.state)) is None:
             return chat.revision
-        yield from ReplyLog(self.chat, self._conversation, id, self.framework).end("superseded", None)
+        before = yield from self.chat.read(last=1)
+        if is_conditional and before.revision != chat.revision:
+            return chat.revision
+        previous = self._sibling(id)
+        if replies.pointer_of(before.state) == id:
+            yield from previous.stop("superseded", None)
+        yield from previous.outcome()
         after = yield from self.chat.read(last=1)
         added = after.next_index - chat.next_index
         has_same_entries = after.epoch == chat.epoch and (added == 0 or [added, id] == [1, _last_id(after)])
