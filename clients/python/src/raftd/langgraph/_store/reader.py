@@ -22,6 +22,8 @@ ITEMS_BYTES = 48 * 1024 * 1024
 FILES_BYTES = 32 * 1024 * 1024
 HEADER_BYTES = 800
 """The approximate memory of a listed item, without its key and vector sizes."""
+SCAN_PAGE = 250
+"""With larger pages, the node and the client work in parallel for less of the time."""
 MAX_UNPROBED = 100
 """For a longer listing, a page of one key first shows whether anything in the cluster has changed."""
 
@@ -102,7 +104,7 @@ class Reader:
             moments.append(_moment(response))
             items.extend(self._listed(moments[0].cluster, entry) for entry in entries_of(response))
 
-        yield from scan_pages(prefix, LARGEST_PAGE, take)
+        yield from scan_pages(prefix, SCAN_PAGE, take)
         return Listing(moments[0], items)
 
     def _updated(self, prefix: str, known: Listing) -> Steps[Listing | None]:
