@@ -1,6 +1,7 @@
 """What generated OpenAI agents do not cover: the manual, edits, guardrails that trip, options and bad input."""
 
 import asyncio
+import gc
 import re
 from contextlib import nullcontext
 from functools import partial
@@ -141,6 +142,24 @@ def test_a_stop_keeps_the_result_of_a_parallel_tool_encrypted(node):
         assert outputs == ["The call was interrupted, and may or may not have been executed.", "secret receipt"]
 
     with_node(node, test)
+
+
+def test_a_run_that_fails_while_it_is_cancelled_logs_no_unretrieved_exception(node, caplog):
+    async def test(client):
+        async def respond(_):
+            try:
+                await desk.reach("before the text")
+            finally:
+                await asyncio.sleep(0)
+                raise ValueError("the run has failed")
+
+        desk = Desk(client)
+        desk.agent.model = ScriptedModel([ModelStep.respond(respond)])
+        await crash(await desk.stalled_job(await desk.start("one"), "before the text"))
+
+    with_node(node, test)
+    gc.collect()
+    assert "never retrieved" not in caplog.text
 
 
 def test_a_cancelled_job_completes_the_record_of_a_result(node):

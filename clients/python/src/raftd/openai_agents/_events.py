@@ -33,7 +33,9 @@ class Events:
                 # The run is a task of its own, which would go on to call tools.
                 result.cancel()
                 if result.run_loop_task is not None:
-                    await despite_cancellation(asyncio.wait([result.run_loop_task]))
+                    # `gather` retrieves its error, which asyncio would otherwise log.
+                    ending = asyncio.gather(result.run_loop_task, return_exceptions=True)
+                    await despite_cancellation(asyncio.wait([ending]))
                 raise
         if result.run_loop_exception is not None:
             raise result.run_loop_exception
