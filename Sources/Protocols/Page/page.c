@@ -21,6 +21,7 @@ static const unsigned char page[] = {
 #embed "scripts/changes.js" suffix(,)
 #embed "scripts/timers.js" suffix(,)
 #embed "scripts/values.js" suffix(,)
+#embed "scripts/timeline.js" suffix(,)
 #embed "scripts/charts.js" suffix(,)
 #embed "scripts/conversation.js" suffix(,)
 #embed "scripts/messages.js" suffix(,)

@@ -1,17 +1,17 @@
 """The screenshots in the documentation: `pytest Tests/System/page/pictures.py` takes them."""
 
-import threading
+from collections.abc import Callable
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Browser, Page, expect
+from testbed.cluster import Cluster
 from testbed.programs import REPOSITORY
 
+from .incident import cause_incident, load, wait_samples
 from .transcripts import CLAUDE, FORMATTED, claude_entry
 from .world import Filler, World
 
 FOLDER = REPOSITORY / "docs" / "images"
 MAXIMUM_BYTES = 200_000
-CHARTED_MILLISECONDS = 40_000
-LOSS_MILLISECONDS = 6_000
 
 
 def test_conversation(world: World) -> None:
@@ -25,32 +25,19 @@ def test_conversation(world: World) -> None:
     save(page, "conversation")
 
 
-def test_degraded(world: World) -> None:
-    """Charts need some time and some writes to be worth a look."""
-    is_over = threading.Event()
-    writer = threading.Thread(target=write, args=(world, is_over))
-    writer.start()
-    try:
-        page = world.open()
-        page.wait_for_timeout(CHARTED_MILLISECONDS)
-        # A follower, so that the writer needs no retries.
-        leader = world.cluster.wait_leader()
-        world.kill([node for node in world.cluster.nodes if node is not leader][-1])
+def test_incident(browser: Browser, new_cluster: Callable[..., Cluster]) -> None:
+    """After an election and two changes of members, a follower is down."""
+    cluster = new_cluster(count=4, founders=3)
+    cluster.start(cluster.nodes[:3])
+    cluster.wait_upgraded()
+    incident = cause_incident(cluster, samples=5)
+    with load(incident.successor):
+        incident.joined.kill()
+        wait_samples(incident.successor, 4)
+        page = World(cluster, browser).open(node=incident.successor, viewport={"width": 1280, "height": 875})
         expect(page.locator("h1")).to_contain_text("DEGRADED")
-        page.wait_for_timeout(LOSS_MILLISECONDS)
+        expect(page.locator(".legend").first).to_be_visible()
         save(page, "degraded")
-    finally:
-        is_over.set()
-        writer.join()
-
-
-def write(world: World, is_over: threading.Event) -> None:
-    """A few writes a second, sometimes more."""
-    filler = Filler(world.cluster.nodes[0])
-    number = 0
-    while not is_over.wait(0.01 + 0.04 * (number % 200 > 120)):
-        filler.key("counter", str(number).encode())
-        number += 1
 
 
 def save(page: Page, name: str) -> None:

@@ -2,11 +2,14 @@
 
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Browser, Page, expect
+from testbed.cluster import Cluster
 from testbed.node import Node
+from testbed.support.callers import peer
+from testbed.support.nodes import grow
 
 from .world import World
 
@@ -41,7 +44,7 @@ def test_killed_leader_is_named(world: World) -> None:
     expect(page.locator("h1")).to_contain_text(re.compile(named))
     page.clock.resume()
     expect(page.locator("#verdict code")).to_have_text(f"raftctl replace {leader.node_id}")
-    expect(page.locator(".members tbody").filter(has_text=leader.node_id)).to_contain_text("unreachable")
+    expect(page.locator(".members tbody").filter(has_text=leader.node_id)).to_contain_text("voter, unreachable")
 
 
 def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
@@ -55,6 +58,35 @@ def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
     page.get_by_role("link", name="config/").click()
     page.get_by_role("button", name="prompt").click()
     expect(page.locator("pre")).to_contain_text("Sei höflich")
+
+
+def test_a_lost_majority_is_stated_once(world: World) -> None:
+    survivor, *others = world.cluster.nodes
+    world.kill(*others)
+    wait_for_verdict(world, survivor, "no leader: node2 and node3 are unreachable")
+    page = world.open(node=survivor)
+    expect(page.locator("h1")).to_contain_text("no leader")
+    assert page.locator("#verdict").inner_text().count("no leader") == 1
+    page.get_by_text("Cause", exact=True).click()
+    for _ in range(2):
+        page.wait_for_event("requestfinished", lambda request: request.url.endswith("/v1/cluster"))
+    expect(page.get_by_text("must come back")).to_be_visible()
+    expect(page.locator(".legend").first).to_have_text(re.compile(r"node1 .*node2 no data.*node3 no data"))
+
+
+def test_a_removed_node_says_so(browser: Browser, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = grow(new_cluster(count=2, joins=True))
+    first, second = cluster.nodes
+    assert peer(first).change("leave", node_id="node2").status == 200
+    world = World(cluster, browser)
+    page = world.open(node=second)
+    with page.context:
+        expect(page.locator("h1")).to_have_text("Removed: node2 is no longer a member. Use another node.")
+        expect(page.locator("#verdict code")).to_have_text(f"raftctl join node2 {second.cluster_address}")
+        row = page.locator(".members tbody").filter(has_text="node2")
+        expect(row.locator("[data-label=Role]")).to_have_text("removed")
+        expect(row).not_to_contain_text("Cluster address")
+    assert not world.complaints
 
 
 def test_node_itself_is_lost(world: World) -> None:

@@ -17,10 +17,16 @@ def test_verdict_and_members(world: World) -> None:
     rows = page.locator(".members tbody")
     expect(rows).to_have_count(3)
     for node in world.cluster.nodes:
-        expect(rows.filter(has_text=node.node_id)).to_contain_text(node.cluster_address)
-        expect(rows.filter(has_text=node.node_id)).to_contain_text(f":{node.client_port} client")
+        row = rows.filter(has_text=node.node_id)
+        expect(row.get_by_text(node.cluster_address)).to_be_hidden()
+        row.get_by_role("button").click()
+        expect(row.get_by_text(node.cluster_address)).to_be_visible()
+        expect(row.get_by_role("link")).to_contain_text(f":{node.client_port}")
+        expect(row.get_by_role("button")).to_be_focused()
+        expect(row.locator("[data-label=Term]")).to_have_text(str(world.cluster.term))
     expect(rows.filter(has_text="leader")).to_have_count(1)
-    expect(page.locator("figure")).to_have_count(3)
+    expect(page.locator("figure")).to_have_count(8)
+    expect(page.locator(".legend").first.locator("li")).to_contain_text(["node1", "node2", "node3"])
     expect(page).to_have_title("Healthy – raftd")
 
 
@@ -31,10 +37,11 @@ def test_events_are_folded_until_all_are_requested(world: World) -> None:
         for place, message in enumerate("ababacdefg")
     ]
     page = world.open(report=report)
-    expect(page.locator(".members th")).to_contain_text(["Last contact", "Fsync p99"])
+    expect(page.locator(".members th")).to_contain_text(["Fsync p99", "State size"])
     messages = page.locator(".events td.message")
     expect(messages).to_have_text(["a \u00d73", "b \u00d72", "c", "d", "e"])
-    expect(page.locator(".events tbody").first).to_contain_text("18:00:59n0, n1, n2")
+    expect(page.locator(".events tbody").first).to_contain_text("18:00:59 first 12-24 18:00:55n0, n1, n2")
+    expect(page.locator(".events tbody").last.get_by_role("cell").first).to_have_text("12-24 18:00:52")
     page.get_by_role("button", name="Show all 10 events").click()
     expect(messages).to_have_text(list("ababacdefg"))
     page.get_by_role("button", name="Show fewer").click()
@@ -55,21 +62,44 @@ def test_members_show_the_size_of_their_contents(world: World) -> None:
     report = node.get("/v1/cluster").json()
     report["members"][0] |= {"sessions_resident": 200 << 10, "sessions_archived": 500 << 20}
     del report["members"][1]["sessions_archived"]
-    expect(world.open(report=report).locator(".portion")).to_have_text(["200 KiB resident", "500 MiB archived"])
+    logs = world.open(report=report).locator("[data-label='Session logs']")
+    expect(logs).to_have_text(["200 KiB resident, 500 MiB archived"])
+
+
+def test_members_show_their_indexes_votes_and_progress(world: World) -> None:
+    report = world.cluster.nodes[0].get("/v1/cluster").json()
+    usual = report["members"][0] | {"commit_index": 2000, "last_applied": 1990, "promoting": False}
+    lost = dict.fromkeys(usual) | {"role": "silent", "address": "10.0.0.1:7001", "silent_for": 7.5}
+    older = {name: value for name, value in lost.items() if name not in ("votes", "promoting", "term", "commit_index")}
+    learner = usual | {"role": "learner", "votes": False, "commit_index": 600, "last_applied": 500}
+    roles = {
+        "leader": usual | {"role": "leader"},
+        "voter, unreachable for 7 s": lost | {"votes": True},
+        "learner, unreachable for 7 s": lost | {"votes": False},
+        "unreachable for 7 s": older,
+        "learner, 25 % of the log applied": learner,
+        "learner, joining, 25 % of the log applied, 3 MiB of contents missing": learner
+        | {"promoting": True, "contents_missing": 3 << 20},
+    }
+    report["members"] = [member | {"node_id": f"node{number}"} for number, member in enumerate(roles.values())]
+    page = world.open(report=report)
+    expect(page.locator("td[data-label=Role]")).to_have_text(list(roles))
+    expect(page.locator("td[data-label='Commit index']")).to_have_text(["2,000", "", "", "", "600", "600"])
+    expect(page.locator("td[data-label='Applied index']")).to_have_text(["1,990", "", "", "", "500", "500"])
 
 
 def test_members_show_their_round_trip_and_backlog(world: World) -> None:
     followers = world.open().locator(".members tbody").filter(has_text="follower")
-    expect(followers.locator("td[data-label='Round trip']")).to_contain_text([" ms"] * 2)
-    expect(followers.locator("td[data-label=Backlog]")).to_contain_text(["B"] * 2)
+    expect(followers.locator("[data-label='Round trip']")).to_contain_text([" ms"] * 2)
+    expect(followers.locator("[data-label=Backlog]")).to_contain_text(["B"] * 2)
 
     report = world.cluster.nodes[0].get("/v1/cluster").json()
     report["members"][0] |= {"round_trip": 0.062, "backlog": 3 << 20}
     report["members"][1] |= {"round_trip": None, "backlog": None}
     del report["members"][2]["round_trip"], report["members"][2]["backlog"]
     page = world.open(report=report)
-    expect(page.locator("td[data-label='Round trip']")).to_have_text(["62 ms", "", ""])
-    expect(page.locator("td[data-label=Backlog]")).to_have_text(["3 MiB", "", ""])
+    expect(page.locator("[data-label='Round trip']")).to_have_text(["62 ms"])
+    expect(page.locator("[data-label=Backlog]")).to_have_text(["3 MiB"])
 
 
 @pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["desktop", "phone"])
@@ -79,7 +109,9 @@ def test_members_fit_without_scrolling(world: World, viewport: dict[str, int]) -
         member |= {"round_trip": 0.162, "backlog": 300 << 20, "lag": 12_345, "state_size": 300 << 20}
         member |= {"address": "192.168.100.101:7000", "contents_size": 300 << 20, "contents_garbage": 20 << 20}
     page = world.open(report=report, viewport=viewport)
-    expect(page.locator("td[data-label=Backlog]")).to_have_text(["300 MiB"] * 3)
+    expect(page.locator("[data-label=Backlog]")).to_have_text(["300 MiB"] * 3)
+    for button in page.locator(".members .unfold").all():
+        button.click()
     assert page.locator(".wide").evaluate("wide => wide.scrollWidth - wide.clientWidth") == 0
 
 
@@ -209,8 +241,9 @@ def test_members_link_to_their_advertised_addresses(world: World) -> None:
     report = world.cluster.nodes[0].get("/v1/cluster").json()
     page = world.open(report=report)
     member = report["members"][1]
+    page.get_by_role("button", name=member["node_id"]).click()
     for address, link in links.items():
         member["client_address"] = address
         # The page polls as soon as it becomes visible.
         page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
-        expect(page.locator(".members").get_by_role("link", name=member["node_id"])).to_have_attribute("href", link)
+        expect(page.locator(".members").get_by_role("link", name=address, exact=True)).to_have_attribute("href", link)

@@ -1,58 +1,187 @@
 // The charts of the Cluster tab.
 
-/** What the charts show, a sample a poll, since the page was opened. */
-const samples = [];
+const rate = (value) => number(value, value < 10 ? 1 : 0);
 
-function remember({ members }) {
-  const time = Date.now() / 1000;
-  const applied = Math.max(0, ...members.map((member) => member.last_applied ?? 0));
-  const last = samples.at(-1);
-  const isNext = last && time - last.time < 3 * SECONDS_BETWEEN_POLLS;
-  const writes = isNext ? { value: Math.max(0, applied - last.applied) / (time - last.time) } : null;
-  samples.push({ time, applied, writes, request: highest(members, "request_p99"), lag: highest(members, "lag") });
-  while (samples[0].time < time - CHARTED_SECONDS) samples.shift();
-}
+/** `least` is the smallest top of the axis, so that noise does not look like a peak. */
+const CHARTS = [
+  { title: "Client writes per second", field: "writes", least: 10, format: rate },
+  { title: "Client reads per second", field: "reads", least: 10, format: rate },
+  { title: "Request p99", field: "request_p99", least: 0.01, format: milliseconds },
+  { title: "Fsync p99", field: "sync_p99", least: 0.01, format: milliseconds },
+  { title: "Lag, in unapplied entries", field: "lag", least: 100, format: number },
+  { title: "CPU, % of a core", field: "cpu", least: 0.1, format: (cores) => `${rate(100 * cores)} %` },
+  { title: "Memory", field: "memory", least: 2 ** 20, format: bytes },
+  { title: "Client connections", field: "connections", least: 10, format: number },
+];
+const LINE_STYLES = 6;
+const RECENT_MARKS = 12;
 
-/** The highest value that a member has, and whose it is. */
-function highest(members, field) {
-  const known = members.filter((member) => member[field] !== null);
-  if (known.length === 0) return null;
-  const worst = known.reduce((worst, member) => (member[field] > worst[field] ? member : worst));
-  return { value: worst[field], member: worst.node_id };
-}
+const clockTime = (time) => new Date(time).toISOString().slice(11, 19);
+const symbolOf = ({ kind }) => ({ elected: "◆", started: "○" })[kind] ?? "■";
 
-function charts() {
-  return el("div", { class: "charts" },
-    chart("Writes per second", "writes", 10, (value) => number(value, value < 10 ? 1 : 0)),
-    chart("Request p99, slowest member", "request", 0.001, milliseconds),
-    chart("Maximum lag, in entries", "lag", 100, number));
-}
-
-/** - `scale`: the least that the height of the chart stands for, so that trifles do not look like peaks. */
-function chart(title, field, scale, format) {
-  const known = samples.filter((sample) => sample[field] !== null);
-  const last = samples.at(-1)?.[field];
-  const top = Math.max(...known.map((sample) => sample[field].value), 0);
-  const path = svg("path", { d: line(field, Math.max(top, scale)) });
-  return el("figure", {},
-    el("figcaption", {}, title, el("strong", {}, last ? format(last.value) : "no data")),
-    svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true" }, path),
-    el("p", { class: "soft" },
-      el("span", {}, `max ${format(top)}`),
-      el("span", {}, last?.member && last.value > 0 ? `now ${last.member}` : ""),
-      el("span", {}, `last ${duration(samples.at(-1).time - samples[0].time)}`)));
-}
-
-/** The path of a chart. It breaks where nothing was asked, as while the tab was hidden. */
-function line(field, top) {
-  const [start, end] = [samples[0].time, samples.at(-1).time];
-  let [path, previous] = ["", -Infinity];
-  for (const sample of samples) {
-    if (sample[field] === null) continue;
-    const x = (100 * (sample.time - start)) / Math.max(end - start, 1);
-    const y = 98 - (94 * sample[field].value) / top;
-    path += `${sample.time - previous < 3 * SECONDS_BETWEEN_POLLS ? "L" : "M"}${x.toFixed(2)} ${y.toFixed(1)}`;
-    previous = sample.time;
+/** The charts share a period and a cursor. Their plots are never replaced, so that they keep the focus. */
+class Charts {
+  constructor() {
+    this.seconds = CHARTED_SECONDS.at(-1);
+    /** The time whose values are shown; null for the latest. */
+    this.cursor = null;
+    this.shown = null;
+    this.figures = CHARTS.map((chart) => this.figure(chart));
+    this.buttons = CHARTED_SECONDS.map((seconds) =>
+      el("button", { class: "button", onclick: () => this.choose(seconds) }, period(seconds)));
+    this.note = noteElement();
+    this.marks = el("ol", { class: "marks" });
+    this.grid = el("div", { class: "charts" }, this.figures.map((figure) => figure.element));
+    this.element = el("section", { id: "timeline" },
+      el("div", { class: "tools" }, el("h2", {}, "Timeline", soft("UTC")), this.buttons),
+      this.note, this.marks, this.grid);
+    this.draw();
   }
-  return path;
+
+  figure(chart) {
+    const point = ({ clientX }) => {
+      const { left, width } = plot.getBoundingClientRect();
+      this.point(this.shown.start + ((clientX - left) / width) * (this.shown.end - this.shown.start));
+    };
+    const plot = el("div", {
+      class: "plot", role: "slider", tabindex: 0, "aria-label": chart.title,
+      onpointerdown: point, onpointermove: point,
+      // A finger leaves when it is lifted, and its values must stay.
+      onpointerleave: ({ pointerType }) => pointerType === "mouse" && this.point(null),
+      onblur: () => this.point(null),
+      onkeydown: (event) => this.step(event),
+    });
+    const moment = soft();
+    const legend = el("ul", { class: "legend" });
+    const element = el("figure", { "data-field": chart.field },
+      el("figcaption", {}, chart.title, moment), plot, legend);
+    return { chart, element, plot, moment, legend, cursor: svg("line", { class: "cursor", y2: "100%" }) };
+  }
+
+  async refresh() {
+    if (await readTimeline()) this.draw();
+  }
+
+  choose(seconds) {
+    this.seconds = seconds;
+    this.draw();
+  }
+
+  draw() {
+    const { failure, end } = timeline;
+    const problem = failure?.status === 404 ? "The node that responded is too old to have a timeline." : null;
+    showNote(this.note, failure ? problem ?? explain(failure) : "", failure);
+    this.buttons.forEach((button, index) =>
+      button.setAttribute("aria-pressed", CHARTED_SECONDS[index] === this.seconds));
+    this.grid.hidden = end === null;
+    if (end === null) return;
+    this.shown = timelineWindow(this.seconds);
+    for (const { chart, plot, cursor } of this.figures) plot.replaceChildren(plotOf(chart, this.shown, cursor));
+    const marks = markList(this.shown.marks);
+    if (!marks.isEqualNode(this.marks)) this.marks.replaceChildren(...marks.children);
+    this.point(this.cursor);
+  }
+
+  step(event) {
+    const { start, end, interval } = this.shown;
+    const time = this.cursor ?? end;
+    const target = {
+      ArrowLeft: time - interval, ArrowRight: time + interval, PageDown: time - 60000, PageUp: time + 60000,
+      Home: start, End: null, Escape: null,
+    }[event.key];
+    if (target === undefined || event.altKey || event.metaKey) return;
+    event.preventDefault();
+    this.point(target);
+  }
+
+  /** Moves the cursor, and shows the values at it. */
+  point(cursor) {
+    const { start, end, interval, series, marks } = this.shown;
+    const isLatest = cursor === null;
+    const time = isLatest ? end : Math.round(Math.min(Math.max(cursor, start), end));
+    this.cursor = isLatest ? null : time;
+    const samples = series.map(({ samples }) => nearest(samples, time, isLatest ? 2 * interval : interval));
+    const mark = !isLatest && nearest(marks, time, Math.max(interval / 2, (end - start) / 100));
+    const moment = `${mark ? `${symbolOf(mark)} ${visible(mark.member)} ${mark.kind}, ` : ""}${clockTime(time)}`;
+    for (const figure of this.figures) {
+      const { field, format } = figure.chart;
+      const values = samples.map((sample) => (sample ? told(sample[field], format) || "none" : "no data"));
+      const spoken = series.map(({ name }, index) => `${visible(name)} ${values[index]}`);
+      const x = percentOf(time, this.shown);
+      figure.moment.textContent = moment;
+      figure.legend.replaceChildren(...series.map((member, index) => legendItem(member, values[index])));
+      dress(figure.cursor, { x1: x, x2: x, visibility: isLatest ? "hidden" : "visible" }, []);
+      dress(figure.plot, {
+        "aria-valuemin": start, "aria-valuemax": end, "aria-valuenow": time,
+        "aria-valuetext": [moment, ...spoken].join(", "),
+      }, []);
+    }
+  }
+}
+
+const shareOf = (time, { start, end }) => ((100 * (time - start)) / (end - start)).toFixed(2);
+const percentOf = (time, shown) => `${shareOf(time, shown)}%`;
+
+/** Each member has a dash pattern and a colour. When the patterns repeat, the colours shift. */
+function lineStyle(index) {
+  return `series dash${index % LINE_STYLES} lane${(index + Math.floor(index / LINE_STYLES)) % LINE_STYLES}`;
+}
+
+function legendItem({ name, index }, value) {
+  const swatch = svg("svg", { class: lineStyle(index), "aria-hidden": "true" }, svg("path", { d: "M0 4H24" }));
+  return el("li", {}, swatch, soft(shown(name)), " ", el("span", { class: "phrase" }, value));
+}
+
+function markList(marks) {
+  const omitted = marks.length - RECENT_MARKS;
+  return el("ol", { class: "marks" },
+    omitted > 0 && el("li", { class: "soft" }, `${omitted} earlier ones are only in the charts`),
+    marks.slice(-RECENT_MARKS).map((mark) =>
+      el("li", {}, soft(`${symbolOf(mark)} ${clockTime(mark.time)} `), el("span", {}, visible(mark.message)))));
+}
+
+/** Positions are percentages, so the plot needs no redrawing when its width changes. */
+function plotOf({ field, least, format }, shown, cursor) {
+  const highest = (top, { samples }) => Math.max(top, ...samples.map((sample) => sample[field] ?? 0));
+  const top = axisTop(shown.series.reduce(highest, least), format === bytes);
+  const position = (sample) => `${shareOf(sample.time, shown)} ${(100 - (100 * sample[field]) / top).toFixed(1)}`;
+  const lines = shown.series.map(({ name, index, samples }) => {
+    const runs = runsOf(samples, field, shown.interval);
+    const path = (isWanted) => runs.filter(isWanted).map((run) => `M${run.map(position).join("L")}h0`).join("");
+    return svg("g", { class: lineStyle(index), "data-member": name },
+      svg("path", { d: path((run) => run.length > 1) }),
+      svg("path", { class: "dots", d: path((run) => run.length === 1) }));
+  });
+  const level = (share) => {
+    const y = `${100 - 100 * share}%`;
+    return [svg("line", { x2: "100%", y1: y, y2: y }), svg("text", { class: "value", x: -9, y }, format(top * share))];
+  };
+  const marks = shown.marks.map((mark) => {
+    const x = percentOf(mark.time, shown);
+    return svg("g", { class: "mark", "data-kind": mark.kind },
+      svg("line", { x1: x, x2: x, y2: "100%" }), svg("text", { x, y: -3 }, symbolOf(mark)));
+  });
+  return svg("svg", { "aria-hidden": "true" }, [0, 0.5, 1].map(level), timeAxis(shown), marks,
+    svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, lines), cursor);
+}
+
+/** The next round number whose half is round too. */
+function axisTop(value, isBinary) {
+  if (isBinary) return 2 ** Math.ceil(Math.log2(value));
+  const unit = 10 ** Math.floor(Math.log10(value));
+  return unit * ([1, 2, 4, 6].find((factor) => factor * unit >= value) ?? 10);
+}
+
+function timeAxis(shown) {
+  const { start, end } = shown;
+  const step = 1000 * ([15, 30, 60, 120, 300].find((seconds) => 4000 * seconds >= end - start) ?? 900);
+  const ticks = [];
+  for (let time = Math.ceil(start / step) * step; time <= end; time += step) {
+    const x = percentOf(time, shown);
+    // A label at the right edge would overflow the page.
+    if (end - time < 0.08 * (end - start)) break;
+    ticks.push(svg("line", { class: "tick", x1: x, x2: x, y1: "100%", y2: "106%" }),
+      svg("text", { class: "time", x, y: "100%", dy: 17 }, clockTime(time).slice(0, step < 60000 ? 8 : 5)));
+  }
+  return ticks;
 }

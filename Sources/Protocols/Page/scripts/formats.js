@@ -8,8 +8,8 @@ function visible(text, kept = "") {
   });
 }
 
-/** What a member does not tell, since it is silent or older, is left out. */
-const told = (value, format) => (value === null ? "" : format(value));
+/** Empty for a missing value, as from a member that is unreachable or runs an older release. */
+const told = (value, format) => (value === null || value === undefined ? "" : format(value));
 
 const number = (value, digits = 0) => value.toLocaleString("en", { maximumFractionDigits: digits });
 

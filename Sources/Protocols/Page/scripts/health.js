@@ -12,6 +12,7 @@ let isLocked = false;
 /** True if the token may not read `/v1/cluster`. The page then polls `/raft/status`, which any token may read. */
 let isLimited = false;
 let nodeName = "This node";
+let isCauseShown = false;
 
 /** Asks how the cluster is, and again after 2 s. */
 async function poll() {
@@ -40,7 +41,6 @@ async function poll() {
     nodeName = report.asked;
     reportTime = Date.now();
     reach = report.leader_id === null ? "itself" : "latest";
-    remember(report);
     showVerdict(report.status, verdictOf(report), report.troubles[0]?.message ?? report.verdict);
   }
   updateAges();
@@ -57,15 +57,31 @@ function showVerdict(status, content, announced) {
 }
 
 function verdictOf({ verdict, cure, troubles, asked, cluster_id: cluster, members }) {
+  const own = members.find((member) => member.node_id === asked);
   const [, status, rest] = verdict.match(/^(.+?[:.])(.*)$/s) ?? [null, verdict, ""];
-  const version = members.find((member) => member.node_id === asked)?.version;
+  const summary = own?.role === "removed"
+    ? removalOf(asked, verdict)
+    : [el("h1", {}, el("strong", {}, status), rest), cure && el("p", {}, withCommand(cure))];
+  // A node without a leader adds its own account of the same problem.
+  const account = troubles.slice(1).find(({ message }) => message.startsWith(`${asked} reports: `));
+  const others = troubles.slice(1).filter((trouble) => trouble !== account);
+  const ontoggle = ({ target }) => (isCauseShown = target.open);
   return [
-    el("h1", {}, el("strong", {}, status), rest),
-    cure && el("p", {}, withCommand(cure)),
-    troubles.length > 1 && el("ul", {}, troubles.slice(1).map(({ message, cure }) =>
+    summary,
+    account && el("details", { open: isCauseShown && "", ontoggle },
+      el("summary", {}, "Cause"), el("p", {}, account.message, " ", soft(account.cure))),
+    others.length > 0 && el("ul", {}, others.map(({ message, cure }) =>
       el("li", {}, el("strong", {}, "Also: "), message, " ", soft(withCommand(cure))))),
     el("p", { class: "soft" },
-      `Reported by ${asked}, raftd ${version}, cluster ${(cluster ?? "not formed").slice(0, 8)}`),
+      `Reported by ${asked}, raftd ${own?.version}, cluster ${(cluster ?? "not formed").slice(0, 8)}`),
+  ];
+}
+
+/** The first sentence of `verdict` states the removal, and the others give advice. */
+function removalOf(name, verdict) {
+  return [
+    el("h1", {}, el("strong", {}, "Removed:"), ` ${name} is no longer a member. Use another node.`),
+    el("p", {}, withCommand(verdict.replace(/^.*?\.( |$)/s, ""))),
   ];
 }
 
@@ -92,11 +108,13 @@ function silenceOf(failure) {
 }
 
 /** An address has its scheme in front if it is not `http`. */
-const pageOf = (member) => link(new URL("/ui", member.client_address.replace(/^(?!\w+:\/\/)/, "http://")), member.node_id);
+function pageOf({ client_address: address, node_id: name }, text = name) {
+  return link(new URL("/ui", address.replace(/^(?!\w+:\/\/)/, "http://")), text);
+}
 
 /** A cure, with a button that copies the command in it. */
 function withCommand(cure) {
-  return cure.split(/(raftctl(?: [^\s,;]+)+)/).map((part, place) =>
+  return cure.split(/(raftctl(?: (?!against |and |to |with )[^\s,;]+)+)/).map((part, place) =>
     place % 2 === 0 ? part : [el("code", {}, part), " ", el("button", { class: "button", onclick: copy }, "Copy")]);
 }
 

@@ -2,6 +2,7 @@
 
 const SECONDS_BETWEEN_POLLS = 2;
 const SECONDS_BETWEEN_REFRESHES = 2;
+const SECONDS_BETWEEN_TIMELINE_READS = 5;
 /** The longest time between two reads of a lease's timer, or of a listing that no event reports. */
 const SECONDS_BETWEEN_SLOW_READS = 10;
 const ROWS = 100;
@@ -32,5 +33,5 @@ const MOST_PREFIX_PROBES = 6;
 /** A search across conversations pauses after so many requests, or bytes of responses. */
 const SEARCH_REQUESTS = 200;
 const SEARCH_BYTES = 32 * 2 ** 20;
-/** The time that the charts go back, in seconds. */
-const CHARTED_SECONDS = 3600;
+/** The periods that the charts can show, the longest last. */
+const CHARTED_SECONDS = [300, 900, 3600];

@@ -3,70 +3,98 @@
 const RECENT_EVENTS = 5;
 
 function cluster() {
-  const place = el("div", {}, el("div", {}));
+  const [above, below] = [el("div", {}, el("div", {})), el("div", {}, el("div", {}))];
+  const charts = new Charts();
   const limited = () => el("p", { class: "note neutral" },
     "Cluster health requires a token created with ", el("code", {}, "--read metrics"),
     ". The other tabs show the data that you may read.");
   let showsAll = false;
-  const toggle = () => {
+  const toggleEvents = () => {
     showsAll = !showsAll;
     tick();
   };
-  const content = () =>
-    report ? [members(report), lastBackup(report), charts(), events(report, showsAll, toggle)] : limited();
-  const tick = () => (report || isLimited) && update(place.firstChild, el("div", {}, content()));
+  const expanded = new Set();
+  const toggleDetails = (name, button) => {
+    if (!expanded.delete(name)) expanded.add(name);
+    // So that `update` keeps the button, and with it the focus.
+    button.setAttribute("aria-expanded", expanded.has(name));
+    tick();
+  };
+  const tick = () => {
+    const summary = report ? [members(report, expanded, toggleDetails), lastBackup(report)] : isLimited && limited();
+    update(above.firstChild, el("div", {}, summary));
+    update(below.firstChild, el("div", {}, report && events(report, showsAll, toggleEvents)));
+    charts.element.hidden = !report;
+    if (report && reach !== "nothing") charts.refresh();
+  };
   tick();
-  return { tab: "cluster", elements: [place], tick };
+  return { tab: "cluster", elements: [above, charts.element, below], tick };
 }
 
-function members({ members }) {
+function members({ members }, expanded, toggle) {
   const columns = columnsOf(
-    "Node", "Addresses:addresses", "Role", "Last contact", "Lag:number", "Fsync p99:number", "Request p99:number",
-    "Disk free:number", "State:number phrases", "Contents:number phrases", "Version", "Up since", "Round trip:number",
-    "Backlog:number");
-  const rows = members.map((member) => row(columns, memberCells(member)));
+    "Node", "Role:role", "Term:number", "Commit index:number", "Applied index:number", "Lag:number", "Fsync p99:number",
+    "Disk free:number", "State size:number");
+  const committed = Math.max(...members.map((member) => member.commit_index ?? member.last_applied ?? 0));
+  const rows = members.map((member) => {
+    const isExpanded = expanded.has(member.node_id);
+    const button = el("button", {
+      class: "unfold", "aria-expanded": String(isExpanded), onclick: () => toggle(member.node_id, button),
+    }, el("strong", {}, shown(member.node_id)));
+    const body = row(columns, [button, roleOf(member, committed), ...figuresOf(member)]);
+    body.append(el("tr", { role: "row", hidden: !isExpanded && "" },
+      el("td", { role: "cell", colspan: columns.length }, detailsOf(member))));
+    return body;
+  });
   return el("div", { class: "wide" }, table(columns, "members", rows));
 }
 
-function memberCells(member) {
-  const title = el("strong", {}, member.client_address ? pageOf(member) : member.node_id);
-  const isSilent = member.role === "silent";
-  const heard = member.silent_for === null ? "never heard" : duration(member.silent_for);
-  const address = (kind, text) => text && el("span", { class: "address" }, text, soft(` ${kind}`));
+/** `committed` is the cluster's commit index. */
+function roleOf(member, committed) {
+  const { role, votes, promoting, silent_for: silence, last_applied: applied, contents_missing: missing } = member;
+  if (role === "silent") {
+    const time = silence === null ? ", never seen" : ` for ${duration(silence)}`;
+    return [told(votes, () => (votes ? "voter, " : "learner, ")), el("strong", { class: "bad" }, "unreachable", time)];
+  }
+  if (role !== "learner" && !promoting) return role;
+  const progress = [
+    promoting && "joining",
+    told(applied, () => `${Math.floor((100 * applied) / Math.max(committed, applied, 1))} % of the log applied`),
+    missing && `${bytes(missing)} of contents missing`,
+  ];
+  return [role, progress.filter(Boolean).map((text) => [", ", el("span", { class: "phrase soft" }, text)])];
+}
+
+function figuresOf(member) {
   return [
-    title,
-    [address("client", member.client_address), address("cluster", member.address)],
-    isSilent ? el("strong", { class: "bad" }, "unreachable") : member.role,
-    isSilent ? el("span", { class: "bad" }, heard) : soft("–"),
-    told(member.lag, number),
+    ...[member.term, member.commit_index, member.last_applied, member.lag].map((value) => told(value, number)),
     told(member.sync_p99, milliseconds),
-    told(member.request_p99, milliseconds),
     told(member.disk_free, bytes),
-    told(member.state_size, () => stateOf(member)),
-    told(member.contents_size ?? null, () => contentsOf(member)),
-    told(member.version, String),
-    told(member.started, (time) => age(time)),
-    told(member.round_trip ?? null, milliseconds),
-    told(member.backlog ?? null, bytes),
+    told(member.state_size, (size) => [bytes(size), soft(` of ${bytes(member.state_limit)}`)]),
   ];
 }
 
-/** Shows the two parts of the conversations once some are archived. */
-function stateOf({ state_size: size, state_limit: limit, sessions_resident: resident, sessions_archived: archived }) {
-  const total = phrases([bytes(size), `of ${bytes(limit)}`], " ");
-  if (!archived) return total;
-  const part = (kind, count) => el("span", { class: "portion" }, bytes(count), soft(` ${kind}`));
-  return [total, part("resident", resident), part("archived", archived)];
+function detailsOf(member) {
+  const { sessions_resident: resident, sessions_archived: archived } = member;
+  const details = {
+    "Client address": member.client_address && pageOf(member, member.client_address),
+    // A node that is not a member has no address in the cluster.
+    "Cluster address": member.address !== "-" && member.address,
+    "Version": member.version,
+    "Started": told(member.started, age),
+    "Request p99": told(member.request_p99, milliseconds),
+    "Round trip": told(member.round_trip, milliseconds),
+    "Backlog": told(member.backlog, bytes),
+    "Contents": told(member.contents_size, () => contentsOf(member)),
+    "Session logs": archived && `${bytes(resident)} resident, ${bytes(archived)} archived`,
+  };
+  return el("dl", {}, Object.entries(details).filter(([, value]) => value).map(([name, value]) =>
+    el("div", {}, el("dt", {}, name), el("dd", { "data-label": name }, value))));
 }
 
 function contentsOf({ contents_size: size, contents_missing: missing, contents_garbage: garbage }) {
   const texts = [bytes(size), missing && `${bytes(missing)} missing`, garbage && `${bytes(garbage)} garbage`];
-  return phrases(texts.filter(Boolean), ", ");
-}
-
-/** In a cell of the class `phrases`, a line breaks only between these texts. */
-function phrases(texts, separator) {
-  return el("span", {}, texts.map((text, place) => [place > 0 && separator, el("span", { class: "phrase" }, text)]));
+  return texts.filter(Boolean).join(", ");
 }
 
 /** One line, or nothing if the member is too old to report backups. */
@@ -93,15 +121,17 @@ function continuousBackup({ restorable_through: time, needs_backup: needsBackup,
   ];
 }
 
-/** Unless all are shown, a row stands for all events with its message, and has the time of the newest. */
+/** Unless all are shown, a row combines the events with the same message, and has the period in which they occurred. */
 function events({ events }, showsAll, toggle) {
   const columns = columnsOf("Time (UTC)", "Node", "Event:message rest");
-  const all = (events ?? []).map((event) => ({ ...event, nodes: [event.node_id] }));
+  const all = (events ?? []).map((event) => ({ ...event, first: event.time, nodes: [event.node_id] }));
   const recent = [...new Set(all.map((event) => event.message))].slice(0, RECENT_EVENTS)
     .map((message) => all.filter((event) => event.message === message))
-    .map((repeats) => ({ ...repeats[0], nodes: repeats.map((event) => event.node_id) }));
-  const rows = (showsAll ? all : recent).map(({ time, nodes, level, message }) => row(columns, [
-    el("time", { datetime: time, title: time }, time.slice(5, 19).replace("T", " ")),
+    .map((repeats) => ({ ...repeats[0], first: repeats.at(-1).time, nodes: repeats.map((event) => event.node_id) }));
+  const text = (time) => time.slice(5, 19).replace("T", " ");
+  const stamp = (time) => el("time", { datetime: time, title: time }, text(time));
+  const rows = (showsAll ? all : recent).map(({ time, first, nodes, level, message }) => row(columns, [
+    [stamp(time), text(first) !== text(time) && el("span", { class: "portion soft" }, " first ", stamp(first))],
     [...new Set(nodes)].sort().join(", "),
     [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message),
       nodes.length > 1 && soft(` ×${nodes.length}`)],

@@ -1,0 +1,80 @@
+// The members' figures of the last hour. Times are Unix times in milliseconds, by the nodes' clocks.
+
+/** All that `/v1/cluster/timeline` has returned since the page was opened, since a member loses its samples when it
+    stops. `series` has the samples by member, and `marks` the marks by ID. */
+const timeline = { end: null, interval: 0, members: [], series: new Map(), marks: new Map(), failure: null };
+let nextTimelineRead = 0;
+
+/** Returns false if it is too early for another request. */
+async function readTimeline() {
+  if (monotonicSeconds() < nextTimelineRead) return false;
+  nextTimelineRead = Infinity;
+  const due = monotonicSeconds() + SECONDS_BETWEEN_TIMELINE_READS;
+  try {
+    mergeTimeline(await (await request("v1/cluster/timeline", AbortSignal.timeout(15000))).json());
+    timeline.failure = null;
+  } catch (failure) {
+    timeline.failure = failure;
+  }
+  nextTimelineRead = due;
+  return true;
+}
+
+function mergeTimeline({ time: end, interval, members, marks }) {
+  const isRecent = ({ time }) => time >= end - 1000 * CHARTED_SECONDS.at(-1);
+  for (const { node_id: name, samples: columns } of members) {
+    const samples = (columns?.time ?? []).map((_, index) => ({
+      ...Object.fromEntries(Object.entries(columns).map(([field, values]) => [field, values[index]])),
+      isFirst: index === 0,
+    }));
+    const earlier = (timeline.series.get(name) ?? []).filter(({ time }) => time < (samples[0]?.time ?? Infinity));
+    timeline.series.set(name, [...earlier, ...samples]);
+  }
+  for (const [name, samples] of timeline.series) timeline.series.set(name, samples.filter(isRecent));
+  for (const mark of [...marks, ...startMarks()]) {
+    // A member that was away records a change late.
+    if (mark.time < (timeline.marks.get(mark.id)?.time ?? Infinity)) timeline.marks.set(mark.id, mark);
+  }
+  for (const [id, mark] of timeline.marks) if (!isRecent(mark)) timeline.marks.delete(id);
+  Object.assign(timeline, { end, interval, members: members.map((member) => member.node_id) });
+}
+
+/** They explain why a member's line begins late. */
+function startMarks() {
+  return (report?.members ?? []).filter((member) => member.started).map(({ node_id: member, started }) => (
+    { id: `${started} ${member}`, time: Date.parse(started), kind: "started", member, message: `started ${member}` }
+  ));
+}
+
+/** The last `seconds` of the timeline, or less if it is shorter. A former member appears while it has samples. */
+function timelineWindow(seconds) {
+  const { end, interval } = timeline;
+  const isShown = ({ time }) => time >= end - 1000 * seconds && time <= end;
+  const series = [...timeline.series]
+    .map(([name, samples], index) => ({ name, index, samples: samples.filter(isShown) }))
+    .filter(({ name, samples }) => samples.length > 0 || timeline.members.includes(name));
+  const marks = [...timeline.marks.values()].filter(isShown).sort((one, other) => one.time - other.time);
+  const times = [...series.flatMap(({ samples }) => samples), ...marks].map(({ time }) => time);
+  const start = times.reduce((earliest, time) => Math.min(earliest, time), end - 12 * interval);
+  return { start, end, interval, series, marks };
+}
+
+/** The item whose time is nearest to `time`, if one is within `distance`. */
+function nearest(items, time, distance) {
+  const away = (item) => Math.abs(item.time - time);
+  return items.filter((item) => away(item) <= distance).sort((one, other) => away(one) - away(other))[0];
+}
+
+/** Splits samples into runs without a gap. A restart, a stall, a step of the clock or a null value ends a run. */
+function runsOf(samples, field, interval) {
+  const runs = [];
+  let previous = null;
+  for (const sample of samples) {
+    const elapsed = previous && !sample.isFirst ? sample.time - previous.time : 0;
+    previous = typeof sample[field] === "number" ? sample : null;
+    if (!previous) continue;
+    if (elapsed > 0 && elapsed < 1.5 * interval) runs.at(-1).push(sample);
+    else runs.push([sample]);
+  }
+  return runs;
+}
