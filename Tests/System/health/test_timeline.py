@@ -1,0 +1,169 @@
+"""The last hour of each member, and the record of elections and changes of members."""
+
+import subprocess
+from itertools import pairwise
+
+import pytest
+from testbed.members import join, leave
+from testbed.programs import REPOSITORY
+from testbed.support.callers import api, peer, refusal
+from testbed.support.nodes import STEADY, roles
+from testbed.support.tokens import new_caller, require_tokens
+from testbed.support.waiting import eventually, wait_logged
+
+ROUTE = "/v1/cluster/timeline"
+COLUMNS = {"time", "writes", "reads", "request_p99", "sync_p99", "lag", "cpu", "memory", "connections"}
+
+
+def samples_by_member(node):
+    return {member["node_id"]: member["samples"] for member in node.get(ROUTE).json()["members"]}
+
+
+def wait_samples(node, count):
+    """Returns the node's samples once it has taken `count` more than at the call."""
+
+    def own():
+        return node.get(ROUTE).json()
+
+    def length(timeline):
+        return next(len(each["samples"]["time"]) for each in timeline["members"] if each["node_id"] == node.node_id)
+
+    # The first response may come from the cache.
+    cached = own()["time"]
+    before = length(eventually("a fresh timeline", lambda: (timeline := own())["time"] != cached and timeline))
+    eventually(f"{count} more samples", lambda: length(own()) >= before + count)
+    return samples_by_member(node)[node.node_id]
+
+
+def total(samples, column):
+    """The number of requests after the first sample."""
+    seconds = [(end - start) / 1000 for start, end in pairwise(samples["time"])]
+    return round(sum(rate * length for rate, length in zip(samples[column][1:], seconds, strict=True)))
+
+
+def test_the_timeline_needs_the_right_to_read_metrics(member):
+    admin = require_tokens(member)
+    assert new_caller(admin, "monitor", read=["metrics"]).ask("GET", ROUTE).json()["interval"] == 5000
+    assert refusal(new_caller(admin, "reader", read=["kv/*"]).ask("GET", ROUTE)) == (403, "forbidden")
+    assert api(member).ask("GET", ROUTE).status == 401
+    assert admin.ask("GET", "/raft/timeline").status == 404
+
+
+@pytest.mark.extended
+def test_only_the_requests_of_a_nodes_own_clients_are_counted(steady_cluster):
+    leader, (follower, _) = roles(steady_cluster)
+    wait_samples(follower, 1)
+    for number in range(20):
+        assert api(follower).put(f"key{number}", "value").status == 201
+    for _ in range(30):
+        assert api(follower).get("key0").status == 200
+    wait_samples(follower, 2)
+    for name, samples in samples_by_member(leader).items():
+        assert samples.keys() == COLUMNS and len({len(column) for column in samples.values()}) == 1
+        assert all(samples["memory"]) and any(samples["cpu"]) and any(samples["sync_p99"])
+        if name == follower.node_id:
+            assert (total(samples, "writes"), total(samples, "reads")) == (20, 30)
+            assert any(samples["request_p99"]) and samples["writes"][-1] == samples["reads"][-1] == 0
+        else:
+            assert set(samples["writes"]) == set(samples["reads"]) == {0}
+            assert set(samples["request_p99"]) == {None}
+
+
+@pytest.mark.extended
+def test_the_timeline_writes_nothing(member):
+    def stored():
+        files = [path for path in member.directory.rglob("*") if path.is_file()]
+        return member.status(timeout=60)["log_length"], {path: path.stat().st_mtime_ns for path in files}
+
+    wait_samples(member, 1)
+    before = stored()
+    samples = wait_samples(member, 2)
+    assert stored() == before
+    assert samples["sync_p99"][-2:] == [None, None]
+
+
+@pytest.mark.extended
+def test_the_timeline_needs_no_majority(cluster):
+    leader, (survivor, other) = roles(cluster)
+    leader.kill()
+    other.kill()
+    eventually("the loss of the leader", lambda: survivor.get("/v1/cluster").json()["leader_id"] is None)
+    assert wait_samples(survivor, 1)["memory"][-1] > 0
+    unknown = {name for name, samples in samples_by_member(survivor).items() if samples is None}
+    assert unknown == {leader.node_id, other.node_id}
+
+
+@pytest.mark.nightly(job="release-upgrade", short=True)
+def test_a_member_of_release_0_9_has_no_samples(new_cluster):
+    folder = subprocess.check_output([REPOSITORY / "scripts/build-release", "0.9"], text=True).strip()
+    cluster = new_cluster()
+    first, second, old = cluster.nodes
+    old.arguments[0] = f"{folder}/raftd"
+    cluster.start(timeout=60)
+    wait_samples(first, 2)
+    samples = samples_by_member(first)
+    assert samples[second.node_id]["time"] and samples[old.node_id] is None
+    assert old.get(ROUTE).status == 404
+    for node in (first, old):
+        eventually("a healthy cluster", lambda node=node: node.get("/v1/cluster").json()["status"] == "healthy")
+    row = first.get("/v1/cluster").json()["members"][2]
+    assert row["votes"] and row["term"] == cluster.term and row["commit_index"] > 0
+
+
+def three_of_four(new_cluster, *flags):
+    """Three running voters, and a fourth node that is not started."""
+    cluster = new_cluster(*flags, count=4, founders=3)
+    cluster.start(cluster.nodes[:3], timeout=60)
+    cluster.wait_upgraded()
+    return cluster
+
+
+@pytest.mark.extended
+@pytest.mark.ci
+def test_each_change_of_members_is_recorded_once(new_cluster):
+    cluster = three_of_four(new_cluster)
+    leader, (follower, leaving) = roles(cluster)
+    new = cluster.nodes[3]
+    join(cluster, new, leader)
+    leave(leaving, leader)
+    changes = [
+        f"added node4 at {new.cluster_address} as a learner",
+        "promoted node4 to a voter",
+        f"removed {leaving.node_id} from the cluster",
+    ]
+    for node in (leader, follower):
+        wait_logged(node, changes[-1])
+        assert [node.logged.count(change) for change in changes] == [1, 1, 1]
+
+    def recorded(path, field):
+        messages = [item["message"] for item in follower.get(path).json()[field] if item["message"] in changes]
+        return changes[-1] in messages and messages
+
+    assert eventually("the events", lambda: recorded("/v1/cluster", "events")) == changes[::-1]
+    assert eventually("the marks", lambda: recorded(ROUTE, "marks")) == changes
+    leader.kill()
+    eventually("the loss of the leader", lambda: samples_by_member(follower)[leader.node_id] is None)
+    assert recorded(ROUTE, "marks") == changes
+
+
+@pytest.mark.extended
+def test_a_join_blames_no_voter(new_cluster):
+    cluster = three_of_four(new_cluster, *STEADY)
+    *voters, new = cluster.nodes
+    leader = cluster.wait_leader()
+    assert api(leader).ask("PUT", "/v1/heaps/stored", b"x" * 100_000).status == 201
+    problems = set()
+
+    def is_healthy(count):
+        report = peer(leader).ask("GET", "/v1/cluster").json()
+        problems.update(trouble["message"] for trouble in report["troubles"])
+        return report["status"] == "healthy" and sum(row["role"] != "learner" for row in report["members"]) == count
+
+    eventually("three healthy voters", lambda: is_healthy(3))
+    problems.clear()
+    new.start("--join", leader.cluster_address)
+    cluster.poll_seconds = 0.005
+    cluster.wait_for("four healthy voters", lambda: is_healthy(4), 150)
+    # A busy machine may have slow fsyncs.
+    blamed = [text for text in problems if "is slow" not in text and any(node.node_id in text for node in voters)]
+    assert blamed == []
