@@ -11,6 +11,7 @@ struct TextTests {
         #expect(Hex.encode([0x0A, 0xF0]) == "0af0")
         #expect(Hex.encode(0x0123_4567_89AB_CDEF as UInt64) == "0123456789abcdef")
         #expect(Hex.encode(0 as UInt64) == "0000000000000000")
+        #expect(Hex.encode(0xFEDC_BA98_7654_3210 as UInt64) == "fedcba9876543210")
         #expect(Hex.decode("0aF0") == [0x0A, 0xF0])
         #expect(Hex.decode("") == [])
         for refused in ["0", "0g", "+1", " 0", "é", "/:", "@`"] { #expect(Hex.decode(refused) == nil, "\(refused)") }

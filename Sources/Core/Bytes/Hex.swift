@@ -20,12 +20,23 @@ public enum Hex {
 
     /// Appends the least significant digits of a number, at most 16.
     public static func append(_ value: UInt64, digitCount: Int, to text: inout [UInt8]) {
-        text.append(addingCapacity: digitCount) { output in
-            for place in (0..<digitCount).reversed() {
-                let digit = UInt8(truncatingIfNeeded: value &>> (4 &* place)) & 0xF
-                output.append(digit &+ (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
-            }
+        let all = (digits(of: value >> 32), digits(of: value & 0xFFFF_FFFF))
+        // Safe: the pointer covers a local value and does not leave the closure.
+        unsafe withUnsafeBytes(of: all) { raw in
+            unsafe text.append(contentsOf: UnsafeRawBufferPointer(rebasing: raw[(16 - digitCount)...]))
         }
+    }
+
+    /// The eight digits of a 32-bit number, in the order of memory.
+    @inline(__always)
+    private static func digits(of half: UInt64) -> UInt64 {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var nibbles = (half | half << 16) & 0x0000_FFFF_0000_FFFF
+        nibbles = (nibbles | nibbles << 8) & 0x00FF_00FF_00FF_00FF
+        nibbles = (nibbles | nibbles << 4) & (ones * 0x0F)
+        // 1 in each byte above 9. "a" is 39 after the character that follows "9".
+        let letters = (nibbles &+ ones * 6) >> 4 & ones
+        return (nibbles &+ ones * 0x30 &+ letters &* 39).bigEndian
     }
 
     /// The bytes that `text` spells, or nil if it is not pairs of hexadecimal digits.

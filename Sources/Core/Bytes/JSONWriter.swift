@@ -33,6 +33,15 @@ public struct JSONWriter: Sendable {
         if capacity > 0 { bytes.reserveCapacity(capacity) }
     }
 
+    /// Appends the document that `write` makes to `text`, without a buffer of its own.
+    @inline(__always)
+    public static func append(to text: inout [UInt8], _ write: (inout JSONWriter) -> Void) {
+        var json = JSONWriter()
+        swap(&json.bytes, &text)
+        write(&json)
+        swap(&json.bytes, &text)
+    }
+
     /// True when the document has been written to its end.
     public var isComplete: Bool { innermost == nil && state == .afterValue }
 
@@ -180,8 +189,16 @@ public struct JSONWriter: Sendable {
     }
 
     private mutating func appendDecimal(_ value: UInt64) {
-        if value >= 10 { appendDecimal(value / 10) }
-        bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: value % 10))
+        guard value >= 10 else { return bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: value)) }
+        var digitCount = 2
+        var rest = value / 100
+        while rest > 0 {
+            digitCount += 1
+            rest /= 10
+        }
+        var text = ShortText()
+        text.append(value, digitCount: digitCount)
+        text.write(to: &bytes)
     }
 
     private mutating func appendQuoted(_ text: Span<UInt8>) {

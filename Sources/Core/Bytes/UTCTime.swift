@@ -1,7 +1,6 @@
 /// Points in time as text, in UTC and the Gregorian calendar.
 public enum UTCTime {
     private static let secondsADay: UInt64 = 86_400
-    private static let template: [UInt8] = Array("YYYY-MM-DDThh:mm:ss.fffZ".utf8)
 
     /// RFC 3339 with milliseconds, such as `2026-01-02T03:04:05.678Z`; years beyond 9999 have more digits.
     /// - Parameter milliseconds: since 1970, without leap seconds.
@@ -15,22 +14,19 @@ public enum UTCTime {
     static func append(milliseconds: UInt64, to text: inout [UInt8]) {
         let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
         if year > 9999 { text += String(year / 10_000).utf8 }
-        let start = text.count
-        text += template
-        @inline(__always) func fill(_ places: Range<Int>, with number: UInt64) {
-            var rest = number
-            for place in places.reversed() {
-                text[start + place] = UInt8(ascii: "0") + UInt8(rest % 10)
-                rest /= 10
-            }
+        var short = ShortText()
+        @inline(__always) func add(_ number: UInt64, digitCount: Int, _ separator: Unicode.Scalar) {
+            short.append(number, digitCount: digitCount)
+            short.append(UInt8(ascii: separator))
         }
-        fill(0..<4, with: year)
-        fill(5..<7, with: month)
-        fill(8..<10, with: day)
-        fill(11..<13, with: milliseconds / 3_600_000 % 24)
-        fill(14..<16, with: milliseconds / 60_000 % 60)
-        fill(17..<19, with: milliseconds / 1000 % 60)
-        fill(20..<23, with: milliseconds % 1000)
+        add(year, digitCount: 4, "-")
+        add(month, digitCount: 2, "-")
+        add(day, digitCount: 2, "T")
+        add(milliseconds / 3_600_000 % 24, digitCount: 2, ":")
+        add(milliseconds / 60_000 % 60, digitCount: 2, ":")
+        add(milliseconds / 1000 % 60, digitCount: 2, ".")
+        add(milliseconds % 1000, digitCount: 3, "Z")
+        short.write(to: &text)
     }
 
     /// The form of HTTP's `Date` (RFC 9110, section 5.6.7), such as `Fri, 02 Jan 2026 03:04:05 GMT`.

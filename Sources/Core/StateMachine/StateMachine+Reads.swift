@@ -68,9 +68,10 @@ extension StateMachine {
 
     /// `nil` if the log does not exist.
     public func sessionView(_ name: [UInt8], loaded: LoadedBlocks = [:]) -> SessionView? {
-        guard var view = sessionLogs.view(name, loaded: loaded) else { return nil }
-        view.isWriterLost = view.log.status.writer.map(leases.isHeld) == false
-        return view
+        sessionLogs.logs.read(name) { log in
+            let isWriterLost = log.status.writer.map { !leases.isHeld($0) } ?? false
+            return SessionView(log: copy log, table: sessionLogs.archive, loaded: loaded, isWriterLost: isWriterLost)
+        }
     }
 
     /// The logs that commands have named after an entry; `nil` if that is no longer known.

@@ -74,15 +74,16 @@ extension StateMachine {
     ) -> Outcome {
         let name = command.session
         // Not the log itself: a second reference would make the write copy its entries.
-        let found = sessionLogs.get(name).map { (header: $0.header, revision: $0.revision) }
-        let header = found?.header
-        let status = header?.status ?? .open
+        let found = sessionLogs.logs.read(name) {
+            (status: $0.status, state: $0.effectiveHeader.state, revision: $0.revision)
+        }
+        let status = found?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
         if let rejection = status.rejection(of: write, under: claim, isHeld: { leases.isHeld($0) }) {
             return .session(rejection)
         }
         if let mismatch = write.condition.mismatch(with: found?.revision) { return mismatch }
-        let state: SessionState = (header?.state ?? SessionState()).applying(
+        let state: SessionState = (found?.state ?? SessionState()).applying(
             write.stateChanges, hashesPairs: logContents >= .format8)
         guard state.byteCount <= SessionState.maximumBytes else {
             return .session(.stateTooLarge(byteCount: UInt64(state.byteCount)))
@@ -102,7 +103,7 @@ extension StateMachine {
         }
         let rejection = sizeRejection(of: command) { log in
             let removed =
-                log.size(from: write.truncation ?? .max, in: sessionLogs.archive) + (header?.state.byteCount ?? 0)
+                log.size(from: write.truncation ?? .max, in: sessionLogs.archive) + (found?.state.byteCount ?? 0)
             let added = write.messages.reduce(state.byteCount + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
             return log.size - removed + added
         }
@@ -141,7 +142,7 @@ extension StateMachine {
     public func mayGrow(by operation: Operation) -> Bool {
         if case .underLease(_, _, let inner) = operation { return mayGrow(by: inner) }
         guard case .session(let command) = operation, case .write(let write) = command.action,
-            sessionLogs.get(command.session) != nil
+            sessionLogs.logs.contains(command.session)
         else { return operation.mayGrowState }
         return write.addsData
     }

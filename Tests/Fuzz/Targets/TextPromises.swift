@@ -29,6 +29,8 @@ enum TextPromises {
 
     /// A query that is written strictly reads as the same parameters.
     private static func checkQuery(_ bytes: [UInt8]) throws {
+        let hasName = QueryParameters(bytes[...])?.first("name") != nil
+        try promise(QueryParameters.contains(Array("name".utf8), in: bytes[...]) == hasName, "the scan differs")
         guard let query = QueryParameters(bytes[...]) else { return }
         let spelled = query.parameters.map {
             RequestTarget.percentEncoded($0.name) + "=" + RequestTarget.percentEncoded($0.value)

@@ -20,10 +20,8 @@ public enum EtcdLease {
 extension ByteReader {
     /// Reads the name of any lease, behind its length.
     mutating func readLeaseName() throws(Failure) -> [UInt8] {
-        var ahead = self
-        let name = try ahead.readLengthPrefixedBytes(maxCount: Name.maximumCount)
-        guard EtcdLease.id(name) != nil else { return try readName() }
-        self = ahead
+        let name = try readLengthPrefixedBytes(maxCount: Name.maximumCount)
+        if EtcdLease.id(name) == nil { try Self.validate(name: name) }
         return name
     }
 }

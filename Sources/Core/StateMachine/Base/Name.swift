@@ -32,12 +32,16 @@ extension ByteReader {
     /// Reads a name behind its length.
     mutating func readName() throws(Failure) -> [UInt8] {
         let name = try readLengthPrefixedBytes(maxCount: Name.maximumCount)
+        try Self.validate(name: name)
+        return name
+    }
+
+    static func validate(name: [UInt8]) throws(Failure) {
         do {
             try Name.validate(name)
         } catch {
             throw .malformed("a name \(error.description)")
         }
-        return name
     }
 
     /// Reads a flag, and a name behind it if it is set.

@@ -63,6 +63,14 @@ public struct OrderedMap<Value: Sendable>: Sendable {
         return branches[path.branch].leaves[path.leaf].values[path.position]
     }
 
+    /// A part of the value of `key`. Unlike ``get(_:)``, it does not copy the rest.
+    @inline(__always)
+    func read<Part>(_ key: [UInt8], _ part: (borrowing Value) -> Part) -> Part? {
+        guard let path = path(to: key) else { return nil }
+        let values = branches[path.branch].leaves[path.leaf].values
+        return part(values[path.position])
+    }
+
     /// Sets the value of `key` and returns the one it had.
     /// - Complexity: O(log n), and a copy of a leaf and a branch if a copy of the map shares them.
     @discardableResult

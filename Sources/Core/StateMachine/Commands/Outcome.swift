@@ -106,7 +106,7 @@ extension Outcome {
     private static let maximumReasonCount = 1024
 
     public func encode() -> [UInt8] {
-        var writer = ByteWriter(reserving: 16 + extraByteCount)
+        var writer = ByteWriter(reserving: 40 + extraByteCount)
         encode(into: &writer)
         return writer.bytes
     }

@@ -20,7 +20,7 @@ struct Leases: Sendable {
 
     func get(_ name: [UInt8]) -> Lease? { leases.get(name) }
 
-    func isHeld(_ claim: LeaseClaim) -> Bool { get(claim.name)?.token == claim.token }
+    func isHeld(_ claim: LeaseClaim) -> Bool { leases.read(claim.name) { $0.token } == claim.token }
 
     /// Carries out a change.
     /// - Parameters:

@@ -18,7 +18,7 @@ struct SessionMoment {
 /// The revision, state and TTL of a session log.
 struct SessionHeader: Sendable, Equatable {
     /// Stands for the header of a log that has not changed since the upgrade to disk format 7.
-    static let implied: SessionHeader = SessionHeader(revision: 1, epoch: 1, changedAt: 0)
+    static let implied: SessionHeader = SessionHeader(revision: 1, epoch: 1, changedAt: 0, isImplied: true)
 
     /// The revision of the last change.
     var revision: UInt64
@@ -31,6 +31,8 @@ struct SessionHeader: Sendable, Equatable {
     var lead: UInt64 = 0
     /// True if the log was ever truncated, so that an index may have been used twice.
     var isTruncated: Bool = false
+    /// True for ``implied``, which is neither stored nor hashed.
+    var isImplied: Bool = false
     /// In milliseconds; 0 for none.
     var ttl: UInt64 = 0
     /// The ``LogClock`` time at which the log expires; 0 without a TTL.
@@ -38,7 +40,8 @@ struct SessionHeader: Sendable, Equatable {
     var state: SessionState = SessionState()
     var status: SessionStatus = .open
 
-    private init(revision: UInt64, epoch: UInt64, changedAt: UInt64) {
+    private init(revision: UInt64, epoch: UInt64, changedAt: UInt64, isImplied: Bool = false) {
+        self.isImplied = isImplied
         self.revision = revision
         self.epoch = epoch
         self.changedAt = changedAt

@@ -28,15 +28,25 @@ struct SessionLog: Sendable {
 
     /// The log that it was forked from; `nil` for one that was begun, or forked by a release before 0.3.
     private(set) var origin: SessionOrigin?
+    /// Not an optional, since reading one member of that would copy all of it.
+    private(set) var effectiveHeader: SessionHeader
     /// `nil` until the log changes after the upgrade to disk format 7.
-    var header: SessionHeader?
+    var header: SessionHeader? {
+        get { effectiveHeader.isImplied ? nil : effectiveHeader }
+        @inline(__always) set {
+            guard let newValue else { return effectiveHeader = .implied }
+            effectiveHeader = newValue
+            effectiveHeader.isImplied = false
+        }
+    }
 
     /// An empty log, whose next entry gets `first`.
     init(first: UInt64 = 0, origin: SessionOrigin? = nil, header: SessionHeader? = nil) {
         self.first = first
-        self.header = header
+        effectiveHeader = .implied
         self.origin = origin
         next = first
+        self.header = header
     }
 
     /// The indexes of its entries.
@@ -47,7 +57,7 @@ struct SessionLog: Sendable {
     /// The index of the first entry in memory; ``next`` if there is none.
     var firstResident: UInt64 { chunks.first?.first ?? next }
     var referenceCount: Int { spans.count + chunks.count }
-    var epoch: UInt64 { header?.epoch ?? SessionHeader.implied.epoch }
+    var epoch: UInt64 { effectiveHeader.epoch }
 
     /// The output heap and time of the newest entry.
     /// - Complexity: O(1), whatever the size of the entries.
@@ -58,10 +68,10 @@ struct SessionLog: Sendable {
     }
 
     /// The revision of the last change.
-    var revision: UInt64 { header?.revision ?? SessionHeader.implied.revision }
+    var revision: UInt64 { effectiveHeader.revision }
 
     /// The bytes of its entries and state, whether forks share them or not.
-    var size: Int { entryBytes + (header?.state.byteCount ?? 0) }
+    var size: Int { entryBytes + effectiveHeader.state.byteCount }
 
     /// The part of ``size`` that a truncation at `index` removes.
     /// - Complexity: O(chunks from there on).
@@ -86,7 +96,7 @@ struct SessionLog: Sendable {
         return archived + count * max(1, entryBytes / referenceCount / Int(Chunk.usualBytes))
     }
 
-    var status: SessionStatus { header?.status ?? .open }
+    var status: SessionStatus { effectiveHeader.status }
 
     /// Gives the log a new revision, and restarts its TTL.
     mutating func noteChange(at moment: SessionMoment) {
@@ -288,7 +298,7 @@ extension StateHash {
             hasher.add(origin.session)
             hasher.add(origin.last)
         }
-        log.header?.add(to: &hasher)
+        if !log.effectiveHeader.isImplied { log.effectiveHeader.add(to: &hasher) }
         return hasher.finish()
     }
 }

@@ -46,8 +46,8 @@ extension SessionLogs {
     ) -> SessionWritten {
         if isCreated { put(name, SessionLog(header: SessionHeader(at: moment))) }
         let written: SessionWritten? = change(name) { log, chunks in
-            var header: SessionHeader = log.header ?? .implied
-            if log.header == nil { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
+            var header: SessionHeader = log.effectiveHeader
+            if header.isImplied { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
             var details: [ChangeDetail] = []
             if let index = write.truncation.map({ max($0, log.first) }), index < log.next {
                 for chunk in log.truncate(from: index) { chunks.remove(chunk) }
@@ -65,17 +65,18 @@ extension SessionLogs {
                 log.append(stage: stage, sharing: &chunks)
                 if !stage.isEmpty { details.append(.entries(stage.indexes)) }
             }
-            let entries: [[UInt8]] = write.messages.map { $0.encode(timestamp: moment.timestamp) }
-            let appended = log.append(contentsOf: entries, sharing: &chunks)
-            // Tokens would evict every other change from the history within seconds.
-            if write.binds != true { details += appended }
+            log.append(write.messages, timestamp: moment.timestamp, sharing: &chunks) { appended in
+                // Tokens would evict every other change from the history within seconds.
+                if write.binds != true { details.append(appended) }
+            }
             let needsEvent = details.isEmpty && (isCreated || write.changedAt != nil)
             if state != header.state || write.ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
                 header.status = status
                 (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
                 details.append(.update)
             }
-            if details.isEmpty, entries.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
+            let isUnchanged = details.isEmpty && write.messages.isEmpty
+            if isUnchanged { header.renew(at: moment) } else { header.noteChange(at: moment) }
             if let changedAt = write.changedAt {
                 header.changedAt = changedAt
                 header.lead = 0

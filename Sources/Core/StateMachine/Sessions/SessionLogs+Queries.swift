@@ -28,7 +28,8 @@ extension SessionLogs {
             if case .archived = inner { return inner }
             return .summarized(
                 inner,
-                get(session).map { SessionSummary($0, in: archive, at: moment, withState: withState, isHeld: isHeld) })
+                logs.read(session) { SessionSummary($0, in: archive, at: moment, withState: withState, isHeld: isHeld) }
+            )
         case .entries(let session, let startAfter, let limit, let maxBytes, let newestFirst):
             return view(session, loaded: loaded)?.entries(
                 after: startAfter, newestFirst: newestFirst, PageFill(limit: limit, maxBytes: maxBytes))

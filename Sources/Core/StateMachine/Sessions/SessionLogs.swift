@@ -23,8 +23,9 @@ struct SessionLogs: Sendable {
 
     func get(_ name: [UInt8]) -> SessionLog? { logs.get(name) }
 
+    @inline(__always)
     func view(_ name: [UInt8], loaded: LoadedBlocks) -> SessionView? {
-        get(name).map { SessionView(log: $0, table: archive, loaded: loaded) }
+        logs.read(name) { SessionView(log: copy $0, table: archive, loaded: loaded) }
     }
 
     var archive: BlockTable {
@@ -60,13 +61,13 @@ struct SessionLogs: Sendable {
             hash -= .sessionLog(name, log)
             entryCount -= log.count
             tailBytes -= log.archivableTailBytes
-            let deadline: UInt64 = log.header?.deadline ?? 0
+            let deadline: UInt64 = log.effectiveHeader.deadline
             defer {
                 ownBytes += SessionLogs.ownBytes(name, log)
                 hash += .sessionLog(name, log)
                 entryCount += log.count
                 tailBytes += log.archivableTailBytes
-                deadlines.move(name, from: deadline, to: log.header?.deadline ?? 0)
+                deadlines.move(name, from: deadline, to: log.effectiveHeader.deadline)
             }
             return body(&log, &chunks)
         }
@@ -80,7 +81,7 @@ struct SessionLogs: Sendable {
         hash += .sessionLog(name, log)
         entryCount += log.count
         tailBytes += log.archivableTailBytes
-        deadlines.move(name, from: 0, to: log.header?.deadline ?? 0)
+        deadlines.move(name, from: 0, to: log.effectiveHeader.deadline)
     }
 
     private mutating func forget(_ name: [UInt8], _ log: SessionLog) {
@@ -90,12 +91,12 @@ struct SessionLogs: Sendable {
         hash -= .sessionLog(name, log)
         entryCount -= log.count
         tailBytes -= log.archivableTailBytes
-        deadlines.move(name, from: log.header?.deadline ?? 0, to: 0)
+        deadlines.move(name, from: log.effectiveHeader.deadline, to: 0)
     }
 
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
         let entries: Int = (log.openChunk?.byteCount ?? 0) + log.chunks.count * SessionLog.referenceOverhead
-        let header: Int = (log.origin?.session.count ?? 0) + (log.header?.state.byteCount ?? 0) + log.status.byteCount
+        let header: Int = (log.origin?.session.count ?? 0) + log.effectiveHeader.state.byteCount + log.status.byteCount
         return SessionLog.overhead + name.count + entries + log.spans.count * SessionLog.Span.overhead + header
     }
 }
@@ -115,6 +116,23 @@ extension SessionLog {
         return entries.map { entry in
             following -= entry.count
             return append(entry, following: following, sharing: &shared)
+        }
+    }
+
+    /// The same for messages, which are encoded in one buffer.
+    mutating func append(
+        _ messages: [SessionMessage], timestamp: UInt64, sharing shared: inout SessionChunks,
+        _ report: (ChangeDetail) -> Void
+    ) {
+        var following: Int = messages.reduce(0) { $0 + $1.storedCount }
+        var writer = ByteWriter()
+        for message in messages {
+            writer.bytes.removeAll(keepingCapacity: true)
+            writer.bytes.reserveCapacity(message.storedCount)
+            writer.append(timestamp)
+            message.encode(into: &writer)
+            following -= writer.count
+            report(append(writer.bytes, following: following, sharing: &shared))
         }
     }
 

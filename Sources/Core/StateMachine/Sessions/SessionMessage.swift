@@ -31,9 +31,15 @@ extension SessionMessage: ByteEncodable {
         writer.appendLengthPrefixed(data)
     }
 
+    /// The size of ``encode(timestamp:)``.
+    var storedCount: Int {
+        func prefixed(_ count: Int) -> Int { count + (70 - (count | 1).leadingZeroBitCount) / 7 }
+        return 11 + (id.map { prefixed($0.count) } ?? 0) + prefixed(data.count)
+    }
+
     /// The message as a log keeps it.
     func encode(timestamp: UInt64) -> [UInt8] {
-        var writer = ByteWriter(reserving: 32 + byteCount)
+        var writer = ByteWriter(reserving: storedCount)
         writer.append(timestamp)
         encode(into: &writer)
         return writer.bytes

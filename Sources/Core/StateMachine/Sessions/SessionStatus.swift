@@ -50,7 +50,8 @@ public enum SessionStatus: Sendable, Equatable {
             return .closed(SessionClosure(reason: closure.reason, isStopped: closure.isStopped || isByOther))
         }
         guard let binds = write.binds else { return self }
-        return if binds, let claim { .bound(claim) } else { .open }
+        guard binds, let claim else { return .open }
+        return writer == claim ? self : .bound(claim)
     }
 }
 

@@ -33,14 +33,14 @@ public struct SessionSummary: Sendable, Equatable {
     init(
         _ log: SessionLog, in table: BlockTable, at moment: SessionMoment, withState: Bool, isHeld: (LeaseClaim) -> Bool
     ) {
-        let header: SessionHeader = log.header ?? .implied
-        let isTracked: Bool = moment.keepsHeaders || log.header != nil
+        let header: SessionHeader = log.effectiveHeader
+        let isTracked: Bool = moment.keepsHeaders || !header.isImplied
         indexes = log.indexes
         origin = log.origin
         latest = log.head(in: table)
         revision = isTracked ? header.revision : 0
         epoch = isTracked ? header.epoch : 0
-        changedAt = log.header?.changedAt ?? latest?.timestamp
+        changedAt = header.isImplied ? latest?.timestamp : header.changedAt
         ttl = header.ttl == 0 ? nil : header.ttl
         remaining = ttl.map { _ in header.deadline - min(header.deadline, moment.clock) }
         state = withState ? header.state : nil

@@ -117,7 +117,7 @@ extension SessionWrite: ByteEncodable {
 // The bytes: revision, epoch, next index and time of change, each u64; created u8.
 extension SessionWritten: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
-        for number in [revision, epoch, next, changedAt] { writer.append(number) }
+        writer.append(revision, epoch, next, changedAt)
         writer.append(flag: isCreated)
     }
 

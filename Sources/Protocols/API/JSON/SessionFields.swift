@@ -15,43 +15,58 @@ public struct SessionFields: Sendable {
         /// Also `data_text`.
         case data
 
-        fileprivate var isOfStep: Bool {
+        fileprivate var bit: UInt16 {
             switch self {
-            case .inputHeap, .outputHeap, .outputFS, .code, .meta: true
-            case .index, .timestamp, .id, .data: false
+            case .index: 1
+            case .inputHeap: 2
+            case .outputHeap: 4
+            case .outputFS: 8
+            case .code: 16
+            case .timestamp: 32
+            case .meta: 64
+            case .id: 128
+            case .data: 256
             }
         }
     }
 
-    public static let all = SessionFields(fields: Field.allCases)
+    public static let all: SessionFields = SessionFields(bits: .max)
 
-    /// In the order of output.
-    private let fields: [Field]
+    private static let names: [(text: [UInt8], bit: UInt16)] = Field.allCases.map { (Array($0.rawValue.utf8), $0.bit) }
 
-    private init(fields: [Field]) { self.fields = fields }
+    private var bits: UInt16 = 0
+
+    private init(bits: UInt16) { self.bits = bits }
 
     /// Parses a comma-separated list such as `index,code`.
     /// - Throws: for an unknown field.
     public init(list: [UInt8]) throws(ArgumentFailure) {
-        var chosen: [Field] = []
-        for part in list.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false) {
-            let name = String(decoding: part.filter { $0 != UInt8(ascii: " ") }, as: UTF8.self)
-            guard let field = Field(rawValue: name) else {
+        let text = list.contains(UInt8(ascii: " ")) ? list.filter { $0 != UInt8(ascii: " ") } : list
+        let names = Self.names
+        var start = 0
+        while start <= text.count {
+            let name = text[start...].prefix { $0 != UInt8(ascii: ",") }
+            guard let place = names.firstIndex(where: { $0.text.count == name.count && $0.text.elementsEqual(name) })
+            else {
                 let known = Field.allCases.map(\.rawValue).joined(separator: ", ")
-                throw ArgumentFailure("fields", "has the unknown field `\(name)`; expected one of \(known)")
+                let shown = String(decoding: name, as: UTF8.self)
+                throw ArgumentFailure("fields", "has the unknown field `\(shown)`; expected one of \(known)")
             }
-            chosen.append(field)
+            bits |= names[place].bit
+            start += name.count + 1
         }
-        self.init(fields: Field.allCases.filter { chosen.contains($0) })
     }
 
     /// True if texts without a small limit are among them.
-    public var showsLongTexts: Bool { fields.contains { $0 == .code || $0 == .meta || $0 == .data } }
+    public var showsLongTexts: Bool { shows(.code) || shows(.meta) || shows(.data) }
 
     /// True if it selects a member that only steps have, and none that only messages have.
-    var isOfSteps: Bool {
-        fields.contains(where: \.isOfStep) && !fields.contains { $0 == .id || $0 == .data }
-    }
+    var isOfSteps: Bool { (showsHeapsOrCode || shows(.meta)) && !shows(.id) && !shows(.data) }
+
+    private var showsHeapsOrCode: Bool { shows(.inputHeap) || shows(.outputHeap) || shows(.outputFS) || shows(.code) }
+
+    @inline(__always)
+    private func shows(_ field: Field) -> Bool { bits & field.bit != 0 }
 
     /// Writes the chosen members of an entry.
     public func write(_ logged: LoggedSessionEntry, to json: inout JSONWriter) {
@@ -65,32 +80,41 @@ public struct SessionFields: Sendable {
         _ logged: LoggedSessionEntry, omitsUnused: Bool, to json: inout JSONWriter,
         payload: (ArraySlice<UInt8>, _ isText: Bool, inout JSONWriter) -> Void
     ) {
-        let message = logged.message
-        let step = message == nil ? logged.entry : nil
-        let omitsStep = omitsUnused && message != nil
-        for field in fields where !(omitsStep && field.isOfStep) {
-            switch field {
-            case .index: json.pair(field.rawValue, logged.index)
-            case .inputHeap: json.pair(field.rawValue, optional: step?.inputHeap)
-            case .outputHeap: json.pair(field.rawValue, utf8: step?.outputHeap ?? [])
-            case .outputFS: json.pair(field.rawValue, optional: step?.outputFS)
-            case .code:
-                json.key(field.rawValue)
-                payload(step?.code ?? [], true, &json)
-            case .timestamp:
-                json.key(field.rawValue)
-                json.value(unixMilliseconds: logged.timestamp)
-            case .meta:
-                // Most entries have none.
-                guard let meta = step?.meta else { continue }
-                json.key(field.rawValue)
-                payload(meta, false, &json)
-            case .id: if let id = message?.id { json.pair(field.rawValue, utf8: id) }
-            case .data:
-                guard let message else { continue }
-                json.key(message.isOpaque ? "data_text" : field.rawValue)
-                payload(message.data, message.isOpaque, &json)
-            }
+        if shows(.index) { json.pair("index", logged.index) }
+        guard let message = logged.message else { return write(step: logged, to: &json, payload: payload) }
+        if showsHeapsOrCode, !omitsUnused {
+            write(step: logged, to: &json, payload: payload)
+        } else {
+            writeTimestamp(of: logged, to: &json)
         }
+        if shows(.id), let id = message.id { json.pair("id", utf8: id) }
+        guard shows(.data) else { return }
+        json.key(message.isOpaque ? "data_text" : "data")
+        payload(message.data, message.isOpaque, &json)
+    }
+
+    private func write(
+        step logged: LoggedSessionEntry, to json: inout JSONWriter,
+        payload: (ArraySlice<UInt8>, _ isText: Bool, inout JSONWriter) -> Void
+    ) {
+        let step = logged.entry
+        if shows(.inputHeap) { json.pair("input_heap", optional: step.inputHeap) }
+        if shows(.outputHeap) { json.pair("output_heap", utf8: step.outputHeap) }
+        if shows(.outputFS) { json.pair("output_fs", optional: step.outputFS) }
+        if shows(.code) {
+            json.key("code")
+            payload(step.code, true, &json)
+        }
+        writeTimestamp(of: logged, to: &json)
+        // Most entries have none.
+        guard shows(.meta), let meta = step.meta else { return }
+        json.key("meta")
+        payload(meta, false, &json)
+    }
+
+    private func writeTimestamp(of logged: LoggedSessionEntry, to json: inout JSONWriter) {
+        guard shows(.timestamp) else { return }
+        json.key("timestamp")
+        json.value(unixMilliseconds: logged.timestamp)
     }
 }

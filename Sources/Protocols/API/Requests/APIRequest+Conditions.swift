@@ -7,7 +7,7 @@ extension APIRequest {
         switch try EntityTags(http.headers.all("if-match"), header: "If-Match") {
         case .none: return .none
         case .any: return .exists
-        case .list(let tags): return .matchesAny(revisions: tags.filter { !$0.isWeak }.compactMap(\.revision))
+        case .list(let tags): return .matchesAny(revisions: tags.compactMap { $0.isWeak ? nil : $0.revision })
         }
     }
 

@@ -15,7 +15,7 @@ enum EntityTags: Equatable {
     /// - Throws: 400 if a line is not a list of entity tags.
     init?(_ lines: [String], header: String) throws(APIError) {
         guard !lines.isEmpty else { return nil }
-        let text = lines.joined(separator: ",")
+        let text = lines.count == 1 ? lines[0] : lines.joined(separator: ",")
         if lines.allSatisfy({ $0.utf8.elementsEqual("*".utf8) }) {
             self = .any
             return

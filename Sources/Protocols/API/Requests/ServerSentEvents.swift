@@ -1,3 +1,4 @@
+import Bytes
 public import HTTP
 public import StateMachine
 
@@ -25,10 +26,7 @@ public enum ServerSentEvents {
     /// Escapes U+0085, U+2028 and U+2029, at which the `splitlines` of Python ends a line. JSON has them only within strings.
     static func append(json: ArraySlice<UInt8>, to text: inout [UInt8]) {
         let bytes = json.span
-        // The compiler vectorizes this loop, and most text is ASCII.
-        var union: UInt8 = 0
-        for index in bytes.indices { union |= bytes[index] }
-        guard union >= 0x80 else { return text += json }
+        guard !isASCII(bytes) else { return text += json }
         var copied = 0
         for index in bytes.indices {
             let length: Int
@@ -43,6 +41,27 @@ public enum ServerSentEvents {
             copied = index + length
         }
         text += json.dropFirst(copied)
+    }
+
+    /// The same for the document that `write` makes.
+    @inline(__always)
+    static func appendJSON(to text: inout [UInt8], _ write: (inout JSONWriter) -> Void) {
+        let start = text.count
+        JSONWriter.append(to: &text, write)
+        if !isASCII(text.span.extracting(start...)) { escape(&text, from: start) }
+    }
+
+    private static func escape(_ text: inout [UInt8], from start: Int) {
+        let json = Array(text[start...])
+        text.removeLast(json.count)
+        append(json: json[...], to: &text)
+    }
+
+    /// The compiler vectorizes this loop, and most text is ASCII.
+    private static func isASCII(_ bytes: Span<UInt8>) -> Bool {
+        var union: UInt8 = 0
+        for index in bytes.indices { union |= bytes[index] }
+        return union < 0x80
     }
 
     private static let escapes: [[UInt8]] = ["\\u0085", "\\u2028", "\\u2029"].map { Array($0.utf8) }

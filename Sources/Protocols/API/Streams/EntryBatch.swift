@@ -26,30 +26,50 @@ struct EntryBatch {
     mutating func encode(_ log: SessionView, as request: StreamRequest, limit: Int, into text: inout [UInt8]) {
         guard !indexes.isEmpty else { return text += "[]".utf8 }
         repeat {
-            if parts.isEmpty {
-                if encodedBytes == 0 { text.append(UInt8(ascii: current == indexes.lowerBound ? "[" : ",")) }
-                split(log[current], as: request, limit: limit)
-                skipEncoded()
-            }
-            encodePart(limit: limit, into: &text)
+            if parts.isEmpty { beginEntry(log[current], as: request, limit: limit, into: &text) }
+            if !parts.isEmpty { encodePart(limit: limit, into: &text) }
             if parts.isEmpty { (current, encodedBytes) = (current + 1, 0) }
         } while !isComplete && text.count < limit
         if isComplete { text.append(UInt8(ascii: "]")) }
+    }
+
+    /// Encodes a small entry whole, and fills `parts` with what remains of a large one.
+    private mutating func beginEntry(
+        _ logged: LoggedSessionEntry, as request: StreamRequest, limit: Int, into text: inout [UInt8]
+    ) {
+        if encodedBytes == 0 { text.append(UInt8(ascii: current == indexes.lowerBound ? "[" : ",")) }
+        // An escape has six bytes, and the names of the members have fewer than 160.
+        guard 6 * logged.byteCount + 160 > limit else {
+            return ServerSentEvents.appendJSON(to: &text) { json in
+                Self.write(logged, as: request, to: &json) { $2.value($0, isText: $1) }
+            }
+        }
+        split(logged, as: request, limit: limit)
+        skipEncoded()
+    }
+
+    /// - Parameter payload: writes a value that may be large.
+    private static func write(
+        _ logged: LoggedSessionEntry, as request: StreamRequest, to json: inout JSONWriter,
+        payload: (ArraySlice<UInt8>, _ isText: Bool, inout JSONWriter) -> Void
+    ) {
+        if request.sendsValues, let message = logged.message {
+            payload(message.data, message.isOpaque && !isJSON(message.data), &json)
+        } else {
+            json.beginObject()
+            request.fields.write(logged, omitsUnused: true, to: &json, payload: payload)
+            json.endObject()
+        }
     }
 
     /// Encodes an entry, except for its texts of more than `limit` bytes.
     private mutating func split(_ logged: LoggedSessionEntry, as request: StreamRequest, limit: Int) {
         var json = JSONWriter(reserving: 96 + min(logged.byteCount, limit))
         var gaps: [(offset: Int, bytes: ArraySlice<UInt8>, isText: Bool)] = []
-        func write(_ bytes: ArraySlice<UInt8>, isText: Bool, to json: inout JSONWriter) {
+        Self.write(logged, as: request, to: &json) { bytes, isText, json in
             guard bytes.count > limit else { return json.value(bytes, isText: isText) }
             json.value([], isText: isText)
             gaps.append((json.bytes.count - (isText ? 1 : 0), bytes, isText))
-        }
-        if request.sendsValues, let message = logged.message {
-            write(message.data, isText: message.isOpaque && !Self.isJSON(message.data), to: &json)
-        } else {
-            json.object { request.fields.write(logged, omitsUnused: true, to: &$0, payload: write) }
         }
         var start = 0
         for gap in gaps {

@@ -39,18 +39,19 @@ struct StreamControl {
     func appendDataID(to text: inout [UInt8]) { appendID(isLast: false, to: &text) }
 
     func appendEvent(cursor: String, to text: inout [UInt8]) {
-        let data: [UInt8] = .object(reserving: 160) { json in
-            json.pair("streamNextOffset", utf8: offset)
-            if isUpToDate { json.pair("upToDate", true) }
-            if isWriterLost { json.pair("writerLost", true) }
-            guard let closure else { return json.pair("streamCursor", cursor) }
-            json.pair("streamClosed", true)
-            if closure.isStopped { json.pair("stopped", true) }
-            if let reason = closure.reason { json.pair("closeReason", utf8: reason) }
-        }
         text += "event: control\ndata: ".utf8
-        ServerSentEvents.append(json: data[...], to: &text)
+        ServerSentEvents.appendJSON(to: &text) { json in json.object { write(cursor: cursor, to: &$0) } }
         appendID(isLast: closure != nil, to: &text)
+    }
+
+    private func write(cursor: String, to json: inout JSONWriter) {
+        json.pair("streamNextOffset", utf8: offset)
+        if isUpToDate { json.pair("upToDate", true) }
+        if isWriterLost { json.pair("writerLost", true) }
+        guard let closure else { return json.pair("streamCursor", cursor) }
+        json.pair("streamClosed", true)
+        if closure.isStopped { json.pair("stopped", true) }
+        if let reason = closure.reason { json.pair("closeReason", utf8: reason) }
     }
 
     private func appendID(isLast: Bool, to text: inout [UInt8]) {

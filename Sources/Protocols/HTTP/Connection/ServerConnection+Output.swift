@@ -37,6 +37,9 @@ extension ServerConnection {
         var isComplete: Bool = true
         /// The encoded parts that were written while earlier requests had no complete response.
         var held: [UInt8] = []
+
+        /// True between its head and its end.
+        var isUnderWay: Bool { hasBegun && !hasEnded }
     }
 }
 

@@ -76,7 +76,12 @@ extension ServerConnection {
     /// Encodes what is there of a stream that answers the first request.
     /// - Returns: true if the stream has ended and is completely encoded.
     mutating func emitStream() -> Bool {
-        if slots[0].stream?.hasBegun == true, slots[0].stream?.hasEnded == false { return false }
+        slots[0].stream?.isUnderWay != true && emitStreamEnds()
+    }
+
+    /// Not inlined, or the slot would be copied for every part of a body.
+    @inline(never)
+    private mutating func emitStreamEnds() -> Bool {
         guard let stream = slots[0].stream else { return false }
         let slot = slots[0]
         if !stream.hasBegun {

@@ -13,6 +13,14 @@ public struct HTTPHeaders: Sendable {
 
     let bytes: [UInt8]
     let fields: [Field]
+    /// A bit for the length of each name, modulo 64. Most look-ups are for absent fields, and end here.
+    private var nameLengths: UInt64 = 0
+
+    init(bytes: [UInt8], fields: [Field]) {
+        self.bytes = bytes
+        self.fields = fields
+        for field in fields { nameLengths |= 1 &<< UInt64(field.nameEnd &- field.nameStart) }
+    }
 
     /// The number of fields; repeated ones count each.
     public var count: Int { fields.count }
@@ -23,15 +31,23 @@ public struct HTTPHeaders: Sendable {
     }
 
     /// As `first(_:)`, without making a string.
+    @inline(__always)
     public func firstBytes(_ name: String) -> ArraySlice<UInt8>? {
+        nameLengths &>> UInt64(truncatingIfNeeded: name.utf8.count) & 1 == 0 ? nil : search(name)
+    }
+
+    private func search(_ name: String) -> ArraySlice<UInt8>? {
         for field in fields where bytes.equalsIgnoringCase(name, in: field.name) { return bytes[field.value] }
         return nil
     }
 
     /// The values of all fields called `name`, in order.
     public func all(_ name: String) -> [String] {
-        fields.filter { bytes.equalsIgnoringCase(name, in: $0.name) }
-            .map { String(decoding: bytes[$0.value], as: UTF8.self) }
+        var values: [String] = []
+        for field in fields where bytes.equalsIgnoringCase(name, in: field.name) {
+            values.append(String(decoding: bytes[field.value], as: UTF8.self))
+        }
+        return values
     }
 
     public func contains(_ name: String) -> Bool { firstBytes(name) != nil }

@@ -72,6 +72,7 @@ public struct QueryParameters: Sendable {
     public init?(_ query: ArraySlice<UInt8>?) {
         var parameters: [Parameter] = []
         var rest: ArraySlice<UInt8> = query ?? []
+        if !rest.isEmpty { parameters.reserveCapacity(4) }
         while !rest.isEmpty {
             let end: Int = rest.firstIndex(of: UInt8(ascii: "&")) ?? rest.endIndex
             let part: ArraySlice<UInt8> = rest[..<end]
@@ -84,6 +85,34 @@ public struct QueryParameters: Sendable {
             parameters.append(Parameter(name: name, value: value))
         }
         self.parameters = parameters
+    }
+
+    /// True if the query is valid and has this parameter. It decodes no value.
+    /// - Parameter name: has no space or plus sign.
+    public static func contains(_ name: [UInt8], in query: ArraySlice<UInt8>) -> Bool {
+        let bytes = query.span
+        // The bytes of the current name that match; `nil` after a difference, and in a value.
+        var matched: Int? = 0
+        var isFound = false
+        var index = 0
+        while index < bytes.count {
+            var byte = bytes[index]
+            index += 1
+            if byte == UInt8(ascii: "&") || byte == UInt8(ascii: "=") {
+                if matched == name.count { isFound = true }
+                matched = byte == UInt8(ascii: "&") ? 0 : nil
+                continue
+            }
+            if byte == UInt8(ascii: "%") {
+                guard bytes.count - index >= 2, let high = Hex.value(ofDigit: bytes[index]),
+                    let low = Hex.value(ofDigit: bytes[index + 1])
+                else { return false }
+                byte = high << 4 | low
+                index += 2
+            }
+            if let count = matched { matched = count < name.count && name[count] == byte ? count + 1 : nil }
+        }
+        return isFound || matched == name.count
     }
 
     /// The first value of `name`, compared byte by byte.
