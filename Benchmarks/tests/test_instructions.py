@@ -1,7 +1,7 @@
 """The counting and recording of instructions."""
 
 import pytest
-from benchmarks.instructions import callgrind, record
+from benchmarks.instructions import callgrind, record, stages
 from benchmarks.loadgen.compiler import compile_c
 from testbed.support.commands import output_of
 
@@ -26,6 +26,16 @@ def test_each_call_of_an_allocator_counts_once(tmp_path):
     output_of(*callgrind.launcher(tmp_path), tmp_path / "allocating", 100)
     (dump,) = tmp_path.glob("[0-9]*")
     assert callgrind.parse(dump.read_text().splitlines()).allocations == 800
+
+
+def test_a_stage_counts_the_calls_into_it_once():
+    def call(caller, callee, cost):
+        return [f"fn={caller}", "0 1", f"cfn={callee}", "calls=1 0", f"0 {cost}"]
+
+    lines = call("(1) main", "(2) Log.serve", 70) + call("(2)", "(3) Log.step", 50) + call("(3)", "(4) encode", 40)
+    lines += call("(4)", "(5) Log.serve'2", 10) + call("(1)", "(3)", 5)
+    costs = stages.split(stages.calls(lines), 100, {"serving": ("Log.",), f"{stages.PART}encoding": ("encode",)})
+    assert list(costs.values()) == [75, 40, 25, 100]
 
 
 def test_recording_adds_and_lowers_figures_but_raises_none():

@@ -4,7 +4,7 @@ import re
 import subprocess
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 ALLOCATORS = {"malloc", "calloc", "realloc", "posix_memalign", "aligned_alloc", "memalign"}
@@ -21,6 +21,7 @@ class Counts:
 
     instructions: int
     allocations: int
+    dump: Path = field(default=Path(), compare=False)
 
 
 def launcher(folder: Path, is_counting: bool = True) -> tuple[str, ...]:
@@ -37,7 +38,8 @@ def take_counts(pids: list[int], folder: Path) -> list[Counts]:
     """The counts of each process since the last call."""
     # A dump is mostly a wait for the process to notice the request.
     with ThreadPoolExecutor() as pool:
-        return list(pool.map(lambda pid: parse(_dump(pid, folder).read_text().splitlines()), pids))
+        dumps = list(pool.map(lambda pid: _dump(pid, folder), pids))
+    return [replace(parse(dump.read_text().splitlines()), dump=dump) for dump in dumps]
 
 
 def _dump(pid: int, folder: Path) -> Path:

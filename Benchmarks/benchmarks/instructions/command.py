@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/instructions [--requests N] [--build NAME] [--record]
+"""Usage: scripts/measure/instructions [--requests N] [--build NAME] [--record] [--stages]
 
 The instructions and heap allocations that a request takes outside the kernel, counted by callgrind on three nodes: on
 the leader, and the mean of the followers. Requests come from one REST client, over gRPC with 1,000 in flight, and from
@@ -27,7 +27,7 @@ from testbed.packages import require_debian
 from testbed.programs import Programs
 from testbed.running import Arguments, fresh_folder, run
 
-from benchmarks.instructions import callgrind, record
+from benchmarks.instructions import callgrind, record, stages
 from benchmarks.instructions.record import ALLOCATIONS, RECORD, Figures
 from benchmarks.instructions.replies import Reply, stream
 from benchmarks.instructions.slow_clock import SlowClock
@@ -63,6 +63,8 @@ LAN_SECONDS = 0.004
 """From this round trip on, nodes send other messages."""
 
 Roles = dict[str, list[Node]]
+lowest_batches: dict[str, dict[str, tuple[int, list[callgrind.Counts]]]] = {}
+"""By request and role: the number of requests in the batch that was counted, and the counts of its nodes."""
 
 
 def main() -> int:
@@ -78,10 +80,13 @@ def main() -> int:
         "--build", choices=["release", "tests"], default="release", help="of the programs (default: release)"
     )
     parser.add_argument("--record", action="store_true", help="record the counts that are missing or lower")
+    parser.add_argument("--stages", action="store_true", help="also print each request by stage; needs swift")
     options = parser.parse_args()
     require_debian("valgrind")
     folder = fresh_folder("instructions")
     counted = count_all(folder, options.requests)
+    if options.stages:
+        print_stages(counted)
     shutil.rmtree(folder)
     records = json.loads(RECORD.read_text()) if RECORD.exists() else {}
     recorded = records.get(options.build, {})
@@ -94,6 +99,17 @@ def main() -> int:
     if missing := record.missing(counted, recorded):
         print(f"{len(missing)} counts are not in the record: add them with --build {options.build} --record")
     return 1 if grown or missing else 0
+
+
+def print_stages(counted: Figures) -> None:
+    for name, batches in lowest_batches.items():
+        by_role = {}
+        for role, (requests, counts) in batches.items():
+            if f"{name}, {role}" in counted:
+                calls = sum((stages.calls(each.dump.read_text().splitlines()) for each in counts), stages.Calls())
+                costs = stages.split(stages.demangled(calls), sum(each.instructions for each in counts))
+                by_role[role] = {stage: cost // requests for stage, cost in costs.items()}
+        print(stages.comparison(name, by_role), end="\n\n")
 
 
 def count_all(folder: Path, requests: int) -> Figures:
@@ -213,6 +229,8 @@ def count_batches(
                 f"{name}, {role}{ALLOCATIONS}": round(sum(each.allocations for each in counts) / requests, 1),
             }
             counted = record.lowest(batch, counted)
+            if counted[f"{name}, {role}"] == batch[f"{name}, {role}"]:
+                lowest_batches.setdefault(name, {})[role] = (requests, counts)
     return counted
 
 
