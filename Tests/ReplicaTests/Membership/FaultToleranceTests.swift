@@ -49,6 +49,40 @@ import Tiers
         try expectTolerance(1, simulation)
     }
 
+    @Test(.slow, arguments: 1...4) func aJoinBlamesNoOtherVoter(founders: Int) throws {
+        let simulation = try Simulation.founded(by: founders, of: founders + 1)
+        simulation.run(forMilliseconds: 1000)
+        try storeHeap(97, in: simulation)
+        try expectTolerance((founders - 1) / 2, simulation)
+        simulation.start(founders)
+        let blamesOther = simulation.run(withinMilliseconds: 10_000) {
+            let shortfalls = simulation.leader?.replica?.redundancy(now: simulation.now)?.shortfalls ?? [:]
+            return shortfalls.contains { $0.key != simulation.nodes[founders].nodeID && $0.value == .contents }
+        }
+        #expect(!blamesOther)
+        try expectTolerance(founders / 2, simulation)
+    }
+
+    /// An upload to two of three voters may be lost with two of five.
+    @Test func aConfirmationOutlastsOnlyOneAddedVoter() {
+        let voters = (1...5).map {
+            Member(number: $0, nodeID: "n\($0)", address: "n\($0):1", instance: InstanceID(high: 0, low: UInt64($0)))
+        }
+        func confirmed(after counts: [Int], term: Term = 1) -> Int {
+            var audit = VoterAudit()
+            audit.begin(LogPosition(index: 1, term: 1), Array(voters[..<3]), commitIndex: 1, now: .zero)
+            for instance in voters[..<3].compactMap(\.instance) {
+                audit.records[instance] = VoterAudit.Record(requiredIndex: 1, isConfirmed: true, countsFrom: .zero)
+            }
+            for count in counts {
+                audit.begin(LogPosition(index: 2, term: term), Array(voters[..<count]), commitIndex: 2, now: .zero)
+            }
+            return audit.records.values.count(where: \.isConfirmed)
+        }
+        #expect([[3], [4], [3, 4, 4], [4, 5], [5], [2]].map { confirmed(after: $0) } == [3, 3, 3, 0, 0, 0])
+        #expect(confirmed(after: [3], term: 2) == 0)
+    }
+
     @Test(.slow) func uploadsDoNotLowerIt() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         try expectTolerance(1, simulation)

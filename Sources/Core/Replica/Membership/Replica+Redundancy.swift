@@ -17,6 +17,8 @@ struct VoterAudit {
         var requiredIndex: LogIndex
         /// True once it had all contents at that index or later. Later uploads are on a majority of these voters.
         var isConfirmed: Bool = false
+        /// True while that confirmation is from before the last voter was added.
+        var isInherited: Bool = false
         var lackingSince: Instant?
         /// Inventories that were requested earlier are outdated, or were already noted.
         var countsFrom: Instant
@@ -29,13 +31,35 @@ struct VoterAudit {
 
     /// The term and the configuration index to which the records apply.
     var epoch: LogPosition = .zero
+    var voters: [Member.Number] = []
     var records: [InstanceID: Record] = [:]
     var nextCheck: Instant = .zero
     /// The result of the last check, which heartbeats carry.
     var faultTolerance: Int = 0
 
-    func record(of voter: Member, in current: LogPosition) -> Record? {
-        epoch == current ? voter.instance.flatMap { records[$0] } : nil
+    /// True if the records apply. A change of the learners does not affect them.
+    func covers(_ current: [Member], in term: Term) -> Bool {
+        epoch.term == term && voters.elementsEqual(current.lazy.map(\.number))
+    }
+
+    /// Follows a new term or configuration. Confirmations outlast one added voter: a majority of the former voters
+    /// is still more than the cluster may lose.
+    mutating func begin(_ next: LogPosition, _ current: [Member], commitIndex: LogIndex, now: Instant) {
+        defer { epoch = next }
+        guard !covers(current, in: next.term) else { return }
+        let numbers = current.map(\.number)
+        let addsOne =
+            epoch.term == next.term && numbers.count == voters.count + 1 && voters.allSatisfy(numbers.contains)
+        let confirmed = addsOne ? records.filter { $0.value.isConfirmed && !$0.value.isInherited } : [:]
+        self = VoterAudit()
+        voters = numbers
+        records = confirmed.mapValues { record in
+            var record = record
+            record.isInherited = true
+            record.requiredIndex = commitIndex
+            record.countsFrom = now
+            return record
+        }
     }
 }
 
@@ -47,15 +71,20 @@ extension Replica {
         var usable: Int = 0
         var complete: Int = 0
         var lacking: [String] = []
-        for voter in raft.configuration.voters {
-            let record: VoterAudit.Record? = audit.record(of: voter, in: auditEpoch)
+        let voters = raft.configuration.voters
+        let isAudited = audit.covers(voters, in: raft.currentTerm)
+        for voter in voters {
+            let known = audit.epoch.term == raft.currentTerm ? voter.instance.flatMap { audit.records[$0] } : nil
+            let record: VoterAudit.Record? = isAudited ? known : nil
             if let shortfall = logShortfall(of: voter, record, now: now) {
                 result.shortfalls[voter.name] = shortfall
                 continue
             }
             usable += 1
             if record?.isConfirmed != true {
-                if stateMachine.contents.heaps.count > 0 { result.shortfalls[voter.name] = .contents }
+                // While the voters change, none counts, but that is no fault of those that had confirmed.
+                let isBlamed = stateMachine.contents.heaps.count > 0 && known?.isConfirmed != true
+                if isBlamed { result.shortfalls[voter.name] = .contents }
             } else if isGraceOver(since: record?.lackingSince, now: now) {
                 lacking.append(voter.name)
             } else {
@@ -106,8 +135,7 @@ extension Replica {
         // Until the configuration is applied, the members may disagree on who votes, and the heaps are not known.
         guard stateMachine.lastApplied >= raft.configurationIndex else { return audit.faultTolerance = 0 }
         if audit.epoch != auditEpoch {
-            audit = VoterAudit()
-            audit.epoch = auditEpoch
+            audit.begin(auditEpoch, raft.configuration.voters, commitIndex: raft.commitIndex, now: now)
         }
         audit.nextCheck = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
         for voter in raft.configuration.voters {
@@ -141,7 +169,7 @@ extension Replica {
                 record.reset(requiredIndex: raft.commitIndex, now: now)
             }
         }
-        let isSettled: Bool = record.isConfirmed && record.lackingSince == nil
+        let isSettled: Bool = record.isConfirmed && !record.isInherited && record.lackingSince == nil
         let pause: UInt64 =
             isSettled ? VoterAudit.intervalMilliseconds : settings.raft.heartbeatIntervalMilliseconds / 2
         requestInventory(of: voter, everyMilliseconds: pause, now: now)
@@ -162,6 +190,7 @@ extension VoterAudit.Record {
             return lackingSince = lackingSince ?? now
         }
         isConfirmed = true
+        isInherited = false
         lackingSince = nil
     }
 
