@@ -5,6 +5,7 @@ import Replica
 
 /// Stops a node in order at SIGTERM, SIGINT or the end of stdin: readiness off, leadership transferred, pending requests answered, log
 /// synced and sealed, exit 0. After the deadline or at a second signal the process exits at once.
+/// During `--drain-wait`, a second signal only ends that wait.
 final class Shutdown {
     static let drainMilliseconds: UInt64 = 5_000
     /// Shorter than for signals, since whoever closed stdin is waiting for the process to end.

@@ -1,7 +1,7 @@
 import Bytes
 
-/// `raft_peers`: one JSON object from node id (the address of a member whose id is not known yet) to `host:port`, for people
-/// and for tools. The configuration in the log is what counts.
+/// `raft_peers`: one JSON object from node id (the address of a member whose id is not known yet) to `host:port`, for people,
+/// for tools, and to recognize a renamed member. The configuration in the log is what counts.
 public enum PeersFile {
     public static let path = "raft_peers"
 
