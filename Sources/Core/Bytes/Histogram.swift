@@ -36,7 +36,7 @@ public struct Histogram: Sendable {
     }
 
     /// Those that are here and not yet in an earlier state of the same histogram.
-    func since(_ earlier: Histogram) -> Histogram {
+    public func since(_ earlier: Histogram) -> Histogram {
         var rest = self
         for bucket in counts.indices { rest.counts[bucket] -= earlier.counts[bucket] }
         rest.totalNanoseconds &-= earlier.totalNanoseconds

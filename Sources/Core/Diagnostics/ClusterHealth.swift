@@ -243,7 +243,7 @@ public struct ClusterHealth {
     var verdict: String {
         let links: String = saturatedLinks.map { " The link between \($0) and \($1) is saturated." }.joined()
         guard let worst = troubles.first else { return "Healthy. \(tolerated)\(links)" }
-        let duration = worst == membersTroubles.first ? silenceDuration.map { " for \($0)" } ?? "" : ""
+        let duration = isMember && worst == membersTroubles.first ? silenceDuration.map { " for \($0)" } ?? "" : ""
         return "\(worst.severity.rawValue.uppercased())\(duration): \(worst.message)\(links)"
     }
 
@@ -295,6 +295,9 @@ public struct ClusterHealth {
         row["node_id"] = .string(member.name)
         row["address"] = .string(member.address)
         row["role"] = .string(member.report?.role ?? (member.isSilent ? "silent" : presumed))
+        row["votes"] = .bool(member.isVoter)
+        row["promoting"] = .bool(
+            node.status.configuration.members.contains { $0.name == member.name && $0.isToBePromoted })
         row["silent_for"] = member.isSilent ? member.silence.map { .number($0) } ?? .null : .null
         row["lag"] = member.report.flatMap(lag).map { JSONValue($0) } ?? .null
         let link: JSONObject? = member.isSilent ? nil : leaderReport?.link(to: member.name)
@@ -308,7 +311,10 @@ public struct ClusterHealth {
     private var events: [JSONValue] {
         let events = reports.flatMap(\.events)
         let sorted = events.sorted { ($0.object?["time"]?.string ?? "") > ($1.object?["time"]?.string ?? "") }
-        return Array(sorted.prefix(ClusterHealth.maximumEvents))
+        // A member that was away records a shared event late, so the earliest is kept.
+        var seen: Set<String> = []
+        let distinct = sorted.reversed().filter { $0.object?["id"]?.string.map { seen.insert($0).inserted } ?? true }
+        return Array(distinct.reversed().prefix(ClusterHealth.maximumEvents))
     }
 }
 

@@ -92,7 +92,7 @@ public struct MemberReport {
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
         "disk_free_inodes", "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing",
         "contents_garbage", "log_format", "held_format", "sessions_resident", "sessions_archived", "leader_priority",
-        "time", "setup",
+        "time", "setup", "term", "commit_index",
     ]
 
     var role: String { document["role"]?.string ?? "?" }
@@ -187,7 +187,7 @@ extension NodeEvent {
     fileprivate func document(of nodeID: String) -> JSONValue {
         [
             "time": .string(UTCTime.text(milliseconds: time)), "node_id": .string(nodeID),
-            "level": .string(level.rawValue), "message": .string(message),
+            "level": .string(level.rawValue), "message": .string(message), "id": id.map { .string($0) } ?? .null,
         ]
     }
 }

@@ -30,8 +30,11 @@ public struct NodeEvent: Sendable {
     public let time: UInt64
     public let level: Report.Level
     public let message: String
+    /// Set for an event that all members record. The cluster's list has it once.
+    public let id: String?
 
-    public init(time: UInt64, level: Report.Level, message: String) {
+    public init(time: UInt64, level: Report.Level, message: String, id: String? = nil) {
+        self.id = id
         self.time = time
         self.level = level
         self.message = message

@@ -27,6 +27,7 @@ final class NodeRuntime {
         server = APIServer(
             on: driver.loop, replica: driver, options: options, connections: connections,
             operatorToken: operatorToken, servesAnybody: servesAnybody)
+        driver.timeline?.countConnections = { [unowned server] in server.clientPort?.openConnections ?? 0 }
         server.onShipper = { [unowned driver] in driver.noteShipper(on: $0) }
         for port in [ports.cluster, ports.client].compactMap(\.self) {
             port.onAcceptPaused = { [unowned driver] in driver.reportAcceptPaused(because: $0) }

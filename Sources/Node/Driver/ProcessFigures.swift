@@ -5,12 +5,9 @@ import Glibc
 enum ProcessFigures {
     /// - Parameter startedAt: Unix time in milliseconds.
     static func add(to document: inout MetricsDocument, startedAt: UInt64) {
+        document.add("process_cpu_seconds_total", "counter", "User and system CPU time.", seconds: cpuNanoseconds)
         var usage = rusage()
         if getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage) == 0 {
-            let seconds = UInt64(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
-            let microseconds = UInt64(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec)
-            let nanoseconds = seconds * 1_000_000_000 + microseconds * 1000
-            document.add("process_cpu_seconds_total", "counter", "User and system CPU time.", seconds: nanoseconds)
             document.add(
                 "process_resident_memory_peak_bytes", "gauge", "Peak resident memory.",
                 UInt64(usage.ru_maxrss) * 1024)
@@ -30,7 +27,14 @@ enum ProcessFigures {
         }
     }
 
-    private static var residentBytes: UInt64? {
+    /// User and system time of all threads.
+    static var cpuNanoseconds: UInt64 {
+        var time = timespec()
+        clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+        return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
+    }
+
+    static var residentBytes: UInt64? {
         guard let file = fopen("/proc/self/statm", "re") else { return nil }
         defer { fclose(file) }
         var line = [CChar](repeating: 0, count: 128)

@@ -26,6 +26,7 @@ protocol ReplicaAccess: ReplicaClient {
 
     /// Finds the health of the whole cluster.
     func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion)
+    var timeline: TimelineRecorder? { get }
     func addMetrics(to document: inout MetricsDocument)
 }
 

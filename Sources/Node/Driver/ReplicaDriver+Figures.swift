@@ -81,13 +81,14 @@ extension ReplicaDriver {
     }
 
     /// Writes a line to the log, and keeps it for `/v1/cluster`.
-    func note(_ level: Report.Level, _ message: String) {
+    /// - Parameter id: see ``NodeEvent/id``.
+    func note(_ level: Report.Level, _ message: String, id: String? = nil) {
         switch level {
         case .info: log.logger.info("\(message)")
         case .warning: log.logger.warning("\(message)")
         case .error: log.logger.error("\(message)")
         }
-        events.append(NodeEvent(time: WallClock.milliseconds, level: level, message: message))
+        events.append(NodeEvent(time: WallClock.milliseconds, level: level, message: message, id: id))
         if events.count > ReplicaDriver.maximumEvents { events.removeFirst() }
     }
 

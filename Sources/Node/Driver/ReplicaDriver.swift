@@ -37,6 +37,7 @@ final class ReplicaDriver: ReplicaAccess {
     let startedAt = WallClock.milliseconds
     /// The events of this node, the newest last.
     var events: [NodeEvent] = []
+    private(set) var timeline: TimelineRecorder?
     var setup: NodeSetup?
     var requiresTokens: Bool = false
     var recorder: MachineRecorder?
@@ -84,6 +85,7 @@ final class ReplicaDriver: ReplicaAccess {
         probe = LeaderProbe(
             loop: loop, resolver: resolver,
             timeoutMilliseconds: replica.settings.raft.electionTimeoutMinMilliseconds)
+        timeline = TimelineRecorder(of: self)
         links.onInput = { [unowned self] in receive($0) }
         deadlineTimer = Timer(on: loop) { [unowned self] in deadlineReached() }
         backupTimer = Timer(on: loop) { [unowned self] in checkBackups() }
@@ -131,6 +133,7 @@ final class ReplicaDriver: ReplicaAccess {
     var corruptionReason: String? { replica.corruptionReason }
 
     func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
+        timeline?.count(request.body)
         switch request.body {
         case .read(.session(.matches(let query)), let consistency):
             search(query, consistency, hasRevision: false, for: pending)
@@ -251,6 +254,7 @@ final class ReplicaDriver: ReplicaAccess {
         // An answer has led to the next request.
         if replica.needsFlush { loop.defer {} }
         guard hasMoved else { return }
+        timeline?.noteChanges(of: replica)
         releaseRetired()
         armDeadline()
         onFlushed?()
@@ -292,6 +296,7 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnMeasured = nil
         onFlushed = nil
         hasReaders = { false }
+        timeline?.close()
         backupTimer?.close()
         directoryTimer?.close()
         deadlineTimer?.close()

@@ -137,12 +137,12 @@ final class PeerLinks {
     /// Asks a member what it tells of itself.
     /// - Parameter completion: called with the body of its answer; with nil if it has not answered in time. A member of an older release answers
     ///   that it knows no such question, which counts.
-    func report(at address: String, completion: @escaping ([UInt8]?) -> Void) {
+    func report(at address: String, path: String = reportPath, completion: @escaping ([UInt8]?) -> Void) {
         guard let client = client(for: Key(address: address, lane: .report)) else {
             return loop.defer { completion(nil) }
         }
         client.send(
-            HTTPClientRequest(.get, PeerLinks.reportPath), timeoutMilliseconds: timeout(of: .report)
+            HTTPClientRequest(.get, path), timeoutMilliseconds: timeout(of: .report)
         ) { result in
             switch result {
             case .success(let response) where [.ok, .notFound].contains(response.status): completion(response.body)

@@ -356,6 +356,8 @@ final class APIServer {
         // The first request builds the page.
         case .page: workers.run(.short, while: { handle.isConnected }, { Self.page.response }) { handle.respond($0) }
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }
+        case .timeline: if let timeline = replica.timeline { handle.respond(timeline.response) }
+        case .clusterTimeline: replica.timeline?.collect { handle.respond($0) }
         case .purgeStatus: try reportPurge(request, handle)
         case .log: try readLog(request, handle)
         case .usage: try reportUsage(request, handle)

@@ -78,6 +78,8 @@ public final class Route: Sendable {
         case page
         /// The health of the cluster, for which all members are asked.
         case cluster
+        /// The last hour of this node, and of all members.
+        case timeline, clusterTimeline
         /// The transports of MCP: Streamable HTTP, and the two paths of HTTP+SSE.
         case mcp, sse, message
         /// A message of HTTP+SSE that another node has forwarded.
@@ -142,6 +144,8 @@ public struct PathPattern: Sendable, ExpressibleByStringLiteral {
         case rest
     }
 
+    private static let nameParameter: [UInt8] = Array("name".utf8)
+
     /// The pattern as written.
     public let text: String
     private let head: [UInt8]
@@ -196,6 +200,6 @@ public struct PathPattern: Sendable, ExpressibleByStringLiteral {
     }
 
     private func isNamed(in request: HTTPRequest) -> Bool {
-        request.query != nil && QueryParameters(request.query)?.first("name") != nil
+        request.query.map { QueryParameters.contains(Self.nameParameter, in: $0) } ?? false
     }
 }

@@ -96,7 +96,9 @@ public struct Routes: Sendable {
     public func needsNoLeader(_ request: HTTPRequest, isClosed: Bool) -> Bool {
         guard let route = request.route.map({ routes[$0] }) else { return true }
         switch route.action {
-        case .tell, .probe, .handler(.cluster), .handler(.metrics), .handler(.page): return true
+        case .tell, .probe, .handler(.cluster), .handler(.metrics), .handler(.page), .handler(.timeline),
+            .handler(.clusterTimeline):
+            return true
         case .ask, .handler(.download):
             let consistency = QueryParameters(request.query)?.first("consistency")
             return !isClosed && request.method.isSafe && consistency == Array("stale".utf8)

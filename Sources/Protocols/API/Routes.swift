@@ -140,6 +140,8 @@ extension Routes {
 
             // The node and its cluster
             Route(read, "/v1/cluster", .metrics, .handler(.cluster), on: .both),
+            Route(read, "/v1/cluster/timeline", .metrics, .handler(.clusterTimeline), on: .both),
+            Route(read, "/raft/timeline", .node, .handler(.timeline), on: .cluster),
             Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),
             // HAProxy asks with OPTIONS whether a server lives, unless it is told otherwise.
             Route(read + [.options], "/", .everybody, .tell { _ in OperatorPage.location }, parameters: nil),

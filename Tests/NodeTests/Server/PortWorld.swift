@@ -212,6 +212,7 @@ final class StubReplica: ReplicaAccess {
     func connectionClosed(by _: InstanceID) { preconditionFailure("no node connects") }
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }
     func survey(_: NodeState, then _: @escaping ClusterSurvey.Completion) { preconditionFailure("nobody asks") }
+    var timeline: TimelineRecorder? { nil }
     func addMetrics(to _: inout MetricsDocument) {}
 }
 

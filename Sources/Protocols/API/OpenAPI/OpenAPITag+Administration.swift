@@ -102,6 +102,11 @@ extension OpenAPITag {
                     summary: "Returns the cluster's health status, problems with their fixes, and members.",
                     answer: "Cluster", errors: [404, 412, 413, 415, 422, 504, 507]),
                 .init(
+                    request: "GET /v1/cluster/timeline", id: "getClusterTimeline",
+                    summary:
+                        "Returns each member's figures of the last hour, the elections and the changes of members.",
+                    answer: "Timeline"),
+                .init(
                     request: "GET /raft/status", id: "getNodeStatus",
                     summary: "Returns this node's role, term, log indexes and members.", answer: "NodeStatus"),
             ])

@@ -34,15 +34,18 @@ def cluster_port(bench: Bench) -> Client:
 @case(
     *(f"GET {path}" for path in STATUS_ROWS),
     "GET /v1/cluster",
+    "GET /v1/cluster/timeline",
     "GET /raft/report",
+    "GET /raft/timeline",
     "ANY /.well-known/{path...}",
     sizes=BURST,
     grows=True,
 )
 async def http_status(bench: Bench, count: int) -> None:
-    for path in [*STATUS_ROWS, "/v1/cluster"]:
+    for path in [*STATUS_ROWS, "/v1/cluster", "/v1/cluster/timeline"]:
         await bench.client.http([get(path.removesuffix("[/]"))] * count, connections=100)
-    await cluster_port(bench).http([get("/raft/report")] * count, connections=16)
+    for path in ("/raft/report", "/raft/timeline"):
+        await cluster_port(bench).http([get(path)] * count, connections=16)
     await bench.client.http([get("/.well-known/oauth-authorization-server"), get("/unknown")] * count, "^404 ")
 
 

@@ -1,0 +1,145 @@
+import API
+import Bytes
+import HTTP
+import Raft
+import Reactor
+import Replica
+import StateMachine
+
+/// Keeps this node's ``Timeline``, and collects those of the other members.
+final class TimelineRecorder {
+    /// The time for which the cluster's response is reused.
+    private static let cacheNanoseconds: UInt64 = 1_000_000_000
+
+    /// Returns the number of open client connections.
+    var countConnections: () -> Int = { 0 }
+    private unowned let driver: ReplicaDriver
+    private var timeline: Timeline = Timeline() { didSet { ownBody = nil } }
+    private var timer: Timer?
+    private var writes: UInt64 = 0
+    private var reads: UInt64 = 0
+    /// The last committed configuration whose changes were recorded.
+    private var members: (index: LogIndex, configuration: Configuration)
+    /// The last term in which this process has known a leader; 0 before the first.
+    private var ledTerm: Term = 0
+    private var ownBody: [UInt8]?
+    private var merged: (response: HTTPResponse, expiry: UInt64)?
+    private var waiting: [(HTTPResponse) -> Void] = []
+
+    init(of driver: ReplicaDriver) {
+        self.driver = driver
+        members = driver.replica.raft.committedConfiguration
+        timer = Timer(on: driver.loop) { [unowned self] in sample() }
+        timer?.start(afterMilliseconds: 0, repeatingMilliseconds: Timeline.intervalMilliseconds)
+    }
+
+    func close() {
+        timer?.close()
+        countConnections = { 0 }
+    }
+
+    // MARK: Recording
+
+    /// Counts a client's request. Read barriers, and the steps of a transfer, are the node's own.
+    @inline(__always)
+    func count(_ body: borrowing ClientRequest.Body) {
+        switch body {
+        case .write: writes += 1
+        case .read(.revision, _): break
+        case .read: reads += 1
+        case .contents(let request): if request.commitsUpload { writes += 1 }
+        }
+    }
+
+    /// Call it after each turn of the replica.
+    @inline(__always)
+    func noteChanges(of replica: Replica) {
+        if replica.raft.currentTerm != ledTerm { noteLeader() }
+        if replica.raft.configurationIndex != members.index { noteMembers() }
+    }
+
+    private func noteLeader() {
+        guard let leader = driver.replica.raft.leader else { return }
+        let term = driver.replica.raft.currentTerm
+        // The first leader that a follower finds may have been elected long ago.
+        if ledTerm != 0 || driver.replica.raft.isLeader {
+            timeline.add(Timeline.Mark(electing: leader.nodeID, term: term, at: WallClock.milliseconds))
+        }
+        ledTerm = term
+    }
+
+    private func noteMembers() {
+        let committed = driver.replica.raft.committedConfiguration
+        guard committed.index != members.index else { return }
+        let old = exchange(&members, with: committed).configuration
+        // A new member replays the changes from before its time.
+        guard old.isMember(driver.replica.identity.instance) else { return }
+        for change in MemberChange.all(from: old, to: committed.configuration) {
+            timeline.add(Timeline.Mark(change, at: WallClock.milliseconds))
+            driver.note(.info, change.message, id: change.id)
+        }
+    }
+
+    private func sample() {
+        let replica = driver.replica
+        var reading = Timeline.Reading()
+        reading.time = WallClock.milliseconds
+        reading.nanoseconds = driver.loop.nowNanoseconds
+        reading.writes = writes
+        reading.reads = reads
+        reading.requests = driver.requests.all
+        reading.syncs = driver.disk.syncs.all
+        reading.cpuNanoseconds = ProcessFigures.cpuNanoseconds
+        let committed = max(replica.raft.commitIndex, replica.raft.missingCommitted?.index ?? 0)
+        reading.lag = committed - min(committed, driver.lastApplied)
+        reading.memoryBytes = ProcessFigures.residentBytes ?? 0
+        reading.connections = UInt64(countConnections())
+        timeline.record(reading)
+    }
+
+    // MARK: Responses
+
+    /// `GET /raft/timeline`.
+    var response: HTTPResponse { TimelineDocuments.response(body()) }
+
+    /// `GET /v1/cluster/timeline`. Concurrent requests share one round of queries.
+    func collect(then completion: @escaping (HTTPResponse) -> Void) {
+        if let merged, driver.loop.nowNanoseconds < merged.expiry { return completion(merged.response) }
+        waiting.append(completion)
+        guard waiting.count == 1 else { return }
+        let peers = driver.replica.status(now: driver.now).peers
+        var bodies: [(nodeID: String, body: [UInt8]?)] = [(driver.replica.identity.nodeID, body())]
+        guard !peers.isEmpty else { return finish(bodies) }
+        for peer in peers {
+            driver.links.report(at: peer.address, path: "/raft/timeline") { [weak self] body in
+                bodies.append((peer.name, body))
+                if bodies.count > peers.count { self?.finish(bodies) }
+            }
+        }
+    }
+
+    private var clusterID: String { driver.replica.raft.clusterID.description }
+
+    private func body() -> [UInt8] {
+        let body =
+            ownBody
+            ?? TimelineDocuments.body(of: timeline, nodeID: driver.replica.identity.nodeID, clusterID: clusterID)
+        ownBody = body
+        return body
+    }
+
+    private func finish(_ bodies: [(nodeID: String, body: [UInt8]?)]) {
+        let response = TimelineDocuments.response(merging: bodies, clusterID: clusterID, now: WallClock.milliseconds)
+        merged = (response, driver.loop.nowNanoseconds + Self.cacheNanoseconds)
+        for completion in exchange(&waiting, with: []) { completion(response) }
+    }
+}
+
+extension ContentsRequest {
+    fileprivate var commitsUpload: Bool {
+        switch self {
+        case .store, .finish: true
+        case .add, .keep, .read, .end, .load, .pin, .unpin: false
+        }
+    }
+}
