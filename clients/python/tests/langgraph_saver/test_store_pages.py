@@ -8,7 +8,7 @@ import pytest
 from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
-from raftd.langgraph._store import pages
+from raftd.langgraph._store import entries
 
 COUNT, PAGE = 400, 20
 
@@ -31,6 +31,7 @@ def folder(client, monkeypatch):
 def test_pages_beyond_the_cache_do_not_list_the_keys_again(client, folder, monkeypatch):
     def count_keys(step):
         response = send(step)
+        assert "Idempotency-Key" not in step.request.headers
         listed.append(response.body.count(b'"key"') * ("values=false" in step.request.path))
         return response
 
@@ -61,17 +62,18 @@ def test_a_write_next_to_the_read_of_a_page_is_seen(node, client, folder, monkey
 
 
 @pytest.mark.parametrize("has_pydantic", [True, False])
-def test_a_scan_returns_text_and_bytes(client, random, monkeypatch, request, has_pydantic):
+def test_a_scan_and_a_transaction_return_text_and_bytes(client, random, monkeypatch, request, has_pydantic):
     if not has_pydantic:
         monkeypatch.setitem(sys.modules, "pydantic_core", None)
-    pages._decoder.cache_clear()
-    request.addfinalizer(pages._decoder.cache_clear)
-    assert bool(pages._decoder()) == has_pydantic
+    entries._decoder.cache_clear()
+    request.addfinalizer(entries._decoder.cache_clear)
+    assert bool(entries._decoder()) == has_pydantic
     prefix, found = uuid4().hex, []
     for number, value in enumerate([b"", '"next":"ü"}'.encode(), *(random.randbytes(size) for size in range(60, 66))]):
         client.put(f'{prefix}/{number}"next":', value)
-    client._transport.run(pages.scan_pages(prefix, 3, lambda response: found.extend(pages.entries_of(response))))
+    client._transport.run(entries.scan_pages(prefix, 3, lambda response: found.extend(entries.entries_of(response))))
     assert found == list(client.list(prefix))
+    assert client._transport.run(entries.read_entries([prefix, *(each.key for each in found)])) == [None, *found]
 
 
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
@@ -92,7 +94,7 @@ def test_a_page_is_parsed_while_the_next_one_is_requested(node, folder, kind):
             await client._transport.run(steps)
 
     events = []
-    steps = noting(pages.scan_pages(f"langgraph/store/{folder[0]}/", PAGE, take))
+    steps = noting(entries.scan_pages(f"langgraph/store/{folder[0]}/", PAGE, take))
     if kind is Client:
         with Client(node.url, timeout=50) as client:
             client._transport.run(steps)

@@ -5,7 +5,6 @@ exceeds the value limit, the item is a file, whose heap has the rest of the valu
 """
 
 import json
-from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from itertools import accumulate, pairwise
@@ -14,16 +13,12 @@ from urllib.parse import quote, unquote
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
-from ... import Get, KeyValue
+from ... import KeyValue
 from ..._operations.files import FILE_MEMBER, File, Files
-from ..._operations.steps import unless
-from ..._transactions import transaction
 from .._keys import LONGEST_KEY
-from .._steps import Steps, read
 
 ROOT = "langgraph/store/"
 FILES = Files(ROOT, "langgraph/uploads/")
-MAX_SINGLE_READS = 4
 Namespace = tuple[str, ...]
 
 
@@ -46,20 +41,6 @@ def place_of(key: str) -> tuple[Namespace, str]:
     """The namespace and the name in the key of an item."""
     *labels, name = key.removeprefix(ROOT).split("/")
     return tuple(map(_decoded, labels)), _decoded(name)[1:]
-
-
-def read_entries(keys: Sequence[str], note: Callable[[int], None] = lambda _: None) -> Steps[list[KeyValue | None]]:
-    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB.
-    `note` gets its revision."""
-    if len(keys) > MAX_SINGLE_READS:
-        result = yield from unless(lambda response: response.status >= 400, transaction([], [*map(Get, keys)], []))
-        if result:
-            note(result.revision)
-            return [each if isinstance(each, KeyValue) else None for each in result.results]
-    entries = []
-    for key in keys:
-        entries.append((yield from read(key)))
-    return entries
 
 
 def _encoded(text: str) -> str:

@@ -12,8 +12,8 @@ from ... import _keys as kv
 from ..._cache import Cache
 from ..._messages import Answer, Call, Page
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to
-from .items import StoredItem, read_entries
-from .pages import entries_of, scan_pages
+from .entries import entries_of, read_entries, scan_pages
+from .items import StoredItem
 
 Revisions = Page[tuple[str, int]]
 

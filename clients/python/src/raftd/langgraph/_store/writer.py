@@ -9,7 +9,8 @@ from ..._files import Source
 from ..._operations.files import File, deferring_cleanup
 from .._keys import LONGEST_KEY
 from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
-from .items import FILES, StoredItem, read_entries
+from .entries import read_entries
+from .items import FILES, StoredItem
 
 LARGEST_VALUE = 32 * 1024 * 1024
 """The most that --max-value-size can allow."""

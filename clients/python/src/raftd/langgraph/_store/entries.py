@@ -1,0 +1,96 @@
+"""Reads many keys with their values, where decoding them takes as long as the node needs to send them."""
+
+import json
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from ... import Get, KeyValue
+from ... import _keys as kv
+from ..._messages import Answer, Call, key_of, value_of
+from ..._transactions import transaction
+from .._steps import Steps, answer_to, read
+
+MAX_SINGLE_READS = 4
+
+
+def scan_pages(prefix: str, limit: int, take: Callable[[Answer], None]) -> Steps[None]:
+    """Passes each response to `take` while the node prepares the next one."""
+    received: list[Answer] = []
+
+    def take_received() -> None:
+        if received:
+            take(received.pop())
+
+    cursor = None
+    while True:
+        request = replace(kv.page(prefix, limit, cursor).request, meanwhile=take_received)
+        response, cursor = yield from answer_to(Call(request, lambda each: (each, _cursor_of(each))))
+        take_received()
+        if cursor is None:
+            return take(response)
+        received.append(response)
+
+
+def entries_of(page: Answer) -> list[KeyValue]:
+    return [_entry(key_of(each), each) for each in _document(page)["entries"]]
+
+
+def read_entries(keys: Sequence[str], note: Callable[[int], None] = lambda _: None) -> Steps[list[KeyValue | None]]:
+    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB.
+    `note` gets its revision."""
+
+    def read_results(response: Answer) -> list[KeyValue | None]:
+        if response.status >= 400:
+            return []
+        document = _document(response)
+        note(document["revision"])
+        return [each["get"] and _entry(key, each["get"]) for key, each in zip(keys, document["results"], strict=True)]
+
+    entries: list[KeyValue | None] = []
+    if len(keys) > MAX_SINGLE_READS:
+        request = transaction([], [*map(Get, keys)], []).request
+        # With an idempotency key, every node would keep the response.
+        call = Call(request, read_results, accepts=lambda response: response.status >= 400, needs_key=False)
+        entries = yield from answer_to(call)
+    for key in keys[len(entries) :]:
+        entries.append((yield from read(key)))
+    return entries
+
+
+def _entry(key: str, members: dict[str, Any]) -> KeyValue:
+    decoded = members.get("value_base64")
+    return KeyValue(key, decoded if isinstance(decoded, bytes) else value_of(members), members["revision"])
+
+
+def _document(response: Answer) -> Any:
+    decode = _decoder()
+    return decode(response.body) if decode else response.json()
+
+
+def _cursor_of(response: Answer) -> str | None:
+    """Parses only the end of the body. In a string, these quotes would be escaped."""
+    cursor: str | None = json.loads(b"{" + response.body[response.body.rindex(b'"next":') :])["next"]
+    return cursor
+
+
+@cache
+def _decoder() -> Callable[[bytes], Any] | None:
+    """Pydantic, which LangChain installs, decodes JSON and Base64 four times as fast as the standard library."""
+    with suppress(ImportError, ValueError):
+        from pydantic_core import SchemaValidator
+        from pydantic_core import core_schema as schema
+
+        def having(**members: Any) -> Any:
+            fields = {name: schema.typed_dict_field(each, required=False) for name, each in members.items()}
+            return schema.typed_dict_schema(fields, extra_behavior="allow", config={"val_json_bytes": "base64"})
+
+        entry = having(value_base64=schema.bytes_schema())
+        results = schema.list_schema(having(get=schema.nullable_schema(entry)))
+        decode = SchemaValidator(having(entries=schema.list_schema(entry), results=results)).validate_json
+        # Old versions ignore the setting, or accept only the URL-safe alphabet.
+        if decode(b'{"entries":[{"value_base64":"+/8="}]}') == {"entries": [{"value_base64": b"\xfb\xff"}]}:
+            return decode
+    return None
