@@ -21,6 +21,7 @@ MESSAGES = [
     "chunks",
     "message",
     "report",
+    "timeline",
 ]
 OF_NODES = {f"/raft/{name}" for name in MESSAGES}
 """Only other nodes talk here, with a certificate (docs/internals/protocol.md)."""
