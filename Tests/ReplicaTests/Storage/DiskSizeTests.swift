@@ -18,6 +18,11 @@ import Tiers
         try Deployment(seed: seed).run()
     }
 
+    /// On most disks, the usual threshold makes a snapshot due before the free space does.
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func freeSpaceAloneMakesSnapshotsDue(seed: UInt64) throws {
+        try Deployment(seed: seed, snapshotLogBytes: 1 << 30).run()
+    }
+
     /// Keeping space for a snapshot that cannot fit would only end the writes sooner.
     @Test(.slow) func aDiskThatIsTooSmallForASnapshotIsUsedUp() throws {
         var settings = SimulationSettings()
@@ -51,7 +56,7 @@ private final class Deployment {
     private var acknowledged = 0
     private var isWriting = true
 
-    init(seed: UInt64) throws {
+    init(seed: UInt64, snapshotLogBytes: UInt64? = nil) throws {
         var random = SeededRandom(seed: seed)
         segment = random.pick([64, 128, 256]) << 10
         let state = Int(Double(segment) * pow(2, Double.random(in: -1.5...3, using: &random)))
@@ -65,6 +70,7 @@ private final class Deployment {
         settings.nodes = random.pick([1, 3, 3, 3, 5])
         settings.publishesAttributes = true
         settings.replica.log = SegmentedLog.Settings(segmentSize: UInt64(segment), maxBatchSize: segment / 4)
+        if let snapshotLogBytes { settings.replica.snapshotLogBytes = snapshotLogBytes }
         settings.replica.snapshotChunkBytes = 16 << 10
         // The default ratio to a segment.
         settings.replica.raft.maxBytesPerAppend = segment / 64
