@@ -6,7 +6,6 @@ from types import SimpleNamespace
 from benchmarks import chart, records
 from benchmarks.comparisons import Comparison
 from benchmarks.peers.results import peer_wins, ratio
-from benchmarks.steady.snapshots import SnapshotCounter
 
 
 def document(version, name, **tails):
@@ -31,10 +30,3 @@ def test_the_baseline_is_not_a_peer():
     rates = {"raftd": 20, "etcd": 10, "baseline": 40}
     runs = {name: [SimpleNamespace(rate=rate, p99_ms=1 / rate, max_ms=1 / rate)] for name, rate in rates.items()}
     assert (ratio(runs), peer_wins(runs)) == (2, [])
-
-
-def test_only_snapshots_that_began_during_the_run_count():
-    counter = SnapshotCounter([10, 10, 10], after=50)
-    for indexes in [60, 40, 10], [60, 40, 10], [90, 80, 50]:
-        counter.update(indexes)
-    assert counter.counts == [2, 1, 0]

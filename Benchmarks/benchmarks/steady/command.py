@@ -1,9 +1,10 @@
 """Usage: scripts/measure/steady [--systems SYSTEM...] [--rounds N] [--large] [--record] [OPTION...]
 
-The latency of 1 KiB puts at a fixed rate, for long enough to include snapshots, on three nodes of raftd, of raftd
-without snapshots, of etcd and of NATS JetStream. Latency counts from each request's scheduled time.
-docs/benchmarks/README.md has the method. The data is stored in TMPDIR, which must be on a disk. Exit status 1 if a
-request failed, a leader changed, a node of raftd took no snapshot, or no-snapshots took one.
+The latency of 1 KiB puts at a fixed rate, on three nodes of raftd, of raftd without snapshots, of etcd and of NATS
+JetStream. Latency counts from each request's scheduled time. A run continues until every node has begun and completed
+two snapshots, and lasts at least as long as the first run of raftd. docs/benchmarks/README.md has the method.
+The data is stored in TMPDIR, which must be on a disk. Exit status 1 if a request failed, a leader changed, a node
+lacked its two snapshots after --max-seconds, or no-snapshots took one.
 """
 
 import argparse
@@ -28,6 +29,7 @@ from benchmarks.steady.trial import NO_SNAPSHOTS, Run, SteadyLoad, Trial, proble
 
 SYSTEMS = ["raftd", NO_SNAPSHOTS, *PEER_PROTOCOLS]
 LARGE_FACTOR = 5
+MAX_SECONDS = 120
 LATENCIES = {"p50 ms": "p50_ms", "p99 ms": "p99_ms", "max ms": "max_ms"}
 """The field of each column."""
 
@@ -37,14 +39,14 @@ def main() -> int:
     found = {name: Programs.find().raftd for name in options.systems if name not in PEER_PROTOCOLS}
     found |= baseline.binaries(options) | binaries.find(options.systems, options.binaries)
     record = environment(found)
-    load = SteadyLoad(
-        options.rate, options.seconds, options.keys * (LARGE_FACTOR if options.large else 1), options.large
-    )
+    keys = options.keys * (LARGE_FACTOR if options.large else 1)
+    load = SteadyLoad(options.rate, options.seconds, options.max_seconds, keys, options.large)
     print(", ".join(map(" ".join, record["versions"].items())))
     print(markdown_head("All runs", "system", "seconds", "puts/s", *LATENCIES, "snapshots, leader first"), flush=True)
     with TemporaryDirectory(prefix="raftd-loadgen-") as folder:
         trial = Trial(found, build(Path(folder)), load)
-        runs, failures = measure_rounds(list(found), options.rounds, partial(measure, trial), problems)
+        raftd_first = sorted(found, key=lambda name: name != "raftd")
+        runs, failures = measure_rounds(raftd_first, options.rounds, partial(measure, trial), problems)
     print_medians(runs)
     if options.record:
         name = "steady-large" if options.large else "steady"
@@ -82,17 +84,22 @@ def parse() -> argparse.Namespace:
     add("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS, help="(default: all)")
     add("--rounds", type=count, default=3, metavar="N", help="(default: 3)")
     add("--rate", type=count, default=4000, metavar="N", help="puts a second (default: 4,000)")
-    add("--seconds", type=positive, default=55, metavar="S", help="of each run (default: 55)")
-    add("--keys", type=count, default=200_000, metavar="N", help="(default: 200,000)")
+    add("--seconds", type=positive, default=55, metavar="S", help="the minimum of a run (default: 55)")
     add(
-        "--large",
-        action="store_true",
-        help=f"preloads {LARGE_FACTOR} times the keys, and waits for a snapshot of raftd",
+        "--max-seconds",
+        type=positive,
+        metavar="S",
+        help=f"the maximum of a run (default: {MAX_SECONDS}; with --large, {LARGE_FACTOR * MAX_SECONDS})",
     )
+    add("--keys", type=count, default=200_000, metavar="N", help="(default: 200,000)")
+    add("--large", action="store_true", help=f"preloads {LARGE_FACTOR} times the keys")
     add("--binaries", type=Path, metavar="FOLDER", help="that has the peers (default: as scripts/measure/peers)")
     baseline.add_option(parser)
     comparisons.add_record_option(parser, "steady")
     options = parser.parse_args()
+    options.max_seconds = options.max_seconds or MAX_SECONDS * (LARGE_FACTOR if options.large else 1)
+    if options.seconds > options.max_seconds:
+        parser.error(f"--seconds exceeds the maximum of {options.max_seconds:g}: raise --max-seconds")
     is_comparison = "raftd" in options.systems and PEER_PROTOCOLS.keys() & options.systems
     if options.record and not options.large and not is_comparison:
         parser.error("--record needs raftd and a peer for the chart: add them to --systems")

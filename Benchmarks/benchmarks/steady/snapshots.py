@@ -1,6 +1,7 @@
-"""Counts the snapshots of a run, and places a run on a large state relative to raftd's next snapshot."""
+"""Counts or prevents the snapshots of a run, and places a run on a large state relative to raftd's next snapshot."""
 
 from contextlib import suppress
+from math import ceil
 
 from testbed.cluster import Cluster
 from testbed.forked_conversations import append, send
@@ -10,6 +11,11 @@ from testbed.purging import purge
 from benchmarks.loadgen.driver import Generator
 
 DEFAULT_SNAPSHOT_ENTRIES = 100_000
+DEFAULT_SEGMENT_MIB = 64
+MAX_SEGMENT_MIB = 1024
+SEGMENTS_PER_SNAPSHOT = 4
+"""A larger log makes a snapshot due, whatever the number of its entries."""
+LOG_MARGIN = 1.1
 ENTRY_OVERHEAD_BYTES = 80
 """An estimate of what a put adds to the log beside its value."""
 LEAD_SECONDS = 10
@@ -28,6 +34,13 @@ class SnapshotCounter:
             if index > self._newest[node]:
                 self._newest[node] = index
                 self.counts[node] += 1
+
+
+def flags_without_snapshots(puts: int, value_bytes: int) -> tuple[str, ...]:
+    """Enlarges the log segments only as far as `puts` require."""
+    log_mib = LOG_MARGIN * puts * (value_bytes + ENTRY_OVERHEAD_BYTES) / (1 << 20)
+    segment_mib = min(max(ceil(log_mib / SEGMENTS_PER_SNAPSHOT), DEFAULT_SEGMENT_MIB), MAX_SEGMENT_MIB)
+    return "--snapshot-entries=100000000", f"--segment-size={segment_mib}MiB"
 
 
 def last_applied(node: Node) -> int:

@@ -13,9 +13,10 @@ from benchmarks.peers.rows import PEER_PROTOCOLS
 from benchmarks.peers.system import System
 from benchmarks.peers.trial import new_system
 
-from .snapshots import WAIT_SECONDS, SnapshotCounter, approach_snapshot, force_snapshot, last_applied
+from .snapshots import SnapshotCounter, approach_snapshot, flags_without_snapshots, force_snapshot, last_applied
 
 NO_SNAPSHOTS = "no-snapshots"
+MIN_SNAPSHOTS = 2
 CONNECTIONS = 8
 CLIENTS_PER_CONNECTION = 64
 WARM_UP_RATE = 100
@@ -29,6 +30,8 @@ PRELOAD_SHARE = 0.54
 class SteadyLoad:
     rate: int
     seconds: float
+    """The minimum of a run."""
+    max_seconds: float
     keys: int
     is_preloaded: bool
     value_bytes: int = 1024
@@ -37,12 +40,12 @@ class SteadyLoad:
 @dataclass(frozen=True)
 class Run(Phase):
     snapshots: list[int]
-    """How many each node completed; the leader is first."""
+    """How many each node began and completed during the run; the leader is first."""
     leader_changed: bool
 
 
-def needs_snapshot(name: str) -> bool:
-    return name != NO_SNAPSHOTS and name not in PEER_PROTOCOLS
+def lacks_snapshots(name: str, counts: list[int]) -> bool:
+    return name != NO_SNAPSHOTS and min(counts) < MIN_SNAPSHOTS
 
 
 def problems(name: str, run: Run) -> list[str]:
@@ -52,29 +55,38 @@ def problems(name: str, run: Run) -> list[str]:
         found.append(f"{run.failed:,} requests failed: {run.first_error}")
     if run.leader_changed:
         found.append("the leader changed; repeat the run on a quiet machine")
-    if needs_snapshot(name) and not all(run.snapshots):
-        found.append("a node completed no snapshot; raise --seconds")
+    if lacks_snapshots(name, run.snapshots):
+        found.append(f"a node completed fewer than {MIN_SNAPSHOTS} snapshots; raise --max-seconds")
     if name == NO_SNAPSHOTS and any(run.snapshots):
         found.append("the size of the log caused a snapshot; lower --seconds")
     return found
 
 
-@dataclass(frozen=True)
+@dataclass
 class Trial:
     binaries: dict[str, Path]
     """By system."""
     generator: Path
     load: SteadyLoad
+    raftd_seconds: int | None = None
+    """Of the first run of raftd that had its snapshots. Later runs of all systems last at least as long."""
+
+    @property
+    def min_seconds(self) -> float:
+        return max(self.load.seconds, self.raftd_seconds or 0)
 
     def run(self, name: str) -> Run:
         """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
         system = new_system(name, self.binaries[name], fresh_folder(f"steady-{name}"), "put")
         if isinstance(system, RaftdSystem) and name == NO_SNAPSHOTS:
-            system.flags = ("--snapshot-entries=100000000",)
+            system.flags = flags_without_snapshots(round(self.load.rate * self.min_seconds), self.load.value_bytes)
         with system.running():
             if self.load.is_preloaded:
                 self._preload(name, system)
-            return self._measure(name, system)
+            run = self._measure(name, system)
+        if name == "raftd" and self.raftd_seconds is None and not lacks_snapshots(name, run.snapshots):
+            self.raftd_seconds = int(run.seconds)
+        return run
 
     def _connect(self, name: str, port: int) -> Generator:
         protocol = PEER_PROTOCOLS.get(name, "grpc")
@@ -82,34 +94,32 @@ class Trial:
         return Generator(self.generator, puts, [port])
 
     def _preload(self, name: str, system: System) -> None:
+        times_snapshot = name != NO_SNAPSHOTS and name not in PEER_PROTOCOLS
         with self._connect(name, system.client_ports[system.wait_leader()]) as generator:
-            first = round(PRELOAD_SHARE * self.load.keys) if needs_snapshot(name) else self.load.keys
+            first = round(PRELOAD_SHARE * self.load.keys) if times_snapshot else self.load.keys
             generator.send(first).check()
             if isinstance(system, RaftdSystem):
                 force_snapshot(system.cluster)
-            if isinstance(system, RaftdSystem) and needs_snapshot(name):
+            if isinstance(system, RaftdSystem) and times_snapshot:
                 generator.send(self.load.keys - first).check()
                 approach_snapshot(system.cluster, generator, self.load.rate, self.load.value_bytes)
         os.sync()
 
     def _measure(self, name: str, system: System) -> Run:
         leader = system.wait_leader()
-        awaits_snapshot = self.load.is_preloaded and needs_snapshot(name)
         with self._connect(name, system.client_ports[leader]) as generator:
             generator.run_at(WARM_UP_RATE, WARM_UP_SECONDS).check()
-            # A snapshot that began during the preload does not count.
+            # A snapshot that began during the preload does not count. Those of the peers end within the warm-up.
             start = last_applied(system.cluster.nodes[leader]) if isinstance(system, RaftdSystem) else 0
             counter = SnapshotCounter(system.snapshot_indexes(), start)
-            earliest_end = time.monotonic() + self.load.seconds
+            earliest_end = time.monotonic() + self.min_seconds
 
             def should_stop() -> bool:
                 counter.update(system.snapshot_indexes())
-                return awaits_snapshot and all(counter.counts) and time.monotonic() >= earliest_end
+                return time.monotonic() >= earliest_end and not lacks_snapshots(name, counter.counts)
 
-            seconds = self.load.seconds + (WAIT_SECONDS if awaits_snapshot else 0)
-            phase = generator.run_at(self.load.rate, seconds, should_stop)
+            phase = generator.run_at(self.load.rate, self.load.max_seconds, should_stop)
         if phase.succeeded == 0:
             phase.check()
-        counter.update(system.snapshot_indexes())
         snapshots = counter.counts[leader:] + counter.counts[:leader]
         return Run(**asdict(phase), snapshots=snapshots, leader_changed=system.wait_leader() != leader)
