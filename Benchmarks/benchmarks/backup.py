@@ -4,7 +4,8 @@ Backups of one node to an S3 server on loopback. `heaps`: the time of the first 
 node's contents, and the bytes between rclone and the server in a second backup after 1 % of the heaps has changed.
 `keys`: backups of a large snapshot. Both report the peak memory of raftctl and of its largest rclone process. The parts
 that ran replace theirs in FILE. Exit status 1 when a result exceeds its limit; the limits assume the default sizes.
-On a CPU without SHA instructions, `rclone copy` runs beside as much hashing as the backup does.
+The copies named `plain_` run alone, and set no limit. On a CPU without SHA instructions, the others run beside as much
+hashing as the backup does.
 """
 
 import argparse
@@ -38,6 +39,7 @@ WRITERS = 32
 SAMPLE_SECONDS = 0.02
 HASH_PASSES = 2
 """The node verifies each chunk that it reads, and raftctl each that it receives."""
+COPY_FLAGS = {"rclone_default": [], "rclone_16": ["--transfers", "16"]}
 LIMITS = {
     "first_over_rclone_default": 1.5,
     "first_over_rclone_16": 1.5,
@@ -63,6 +65,10 @@ class Bench:
     def backup(self, name: str, *arguments: str | Path, **variables: str) -> Figures:
         command = [self.programs.raftctl, "backup", "--endpoints", self.node.cluster_address, *arguments]
         return self.measure(name, command, **variables)
+
+    def copy(self, name: str, flags: list[str]) -> Figures:
+        contents = self.node.directory / "contents"
+        return self.measure(name, ["rclone", "copy", *flags, contents, f"{self.server.bucket}/{name}"])
 
     def backup_to_file(self) -> Figures:
         file = self.folder / "backup"
@@ -119,13 +125,14 @@ def heaps(bench: Bench, options: argparse.Namespace) -> Figures:
     size = options.mb * MB // options.heaps
     asyncio.run(fill(bench.node, "/v1/heaps", range(options.heaps), size))
     figures: Figures = {}
-    for name, flags in [("rclone_default", []), ("rclone_16", ["--transfers", "16"])]:
-        copy = ["rclone", "copy", *flags, str(bench.node.directory / "contents"), f"{bench.server.bucket}/{name}"]
+    for name, flags in COPY_FLAGS.items():
         with software_hashing(options.mb * MB, HASH_PASSES):
-            figures |= bench.measure(name, copy)
+            figures |= bench.copy(name, flags)
     figures |= bench.backup("first", *bench.repository)
-    for name in ("rclone_default", "rclone_16"):
-        figures[f"first_over_{name}"] = figures["first_s"] / figures[f"{name}_s"]
+    for name, flags in COPY_FLAGS.items():
+        figures |= bench.copy(f"plain_{name}", flags)
+        for copy in (name, f"plain_{name}"):
+            figures[f"first_over_{copy}"] = figures["first_s"] / figures[f"{copy}_s"]
 
     changed = range(0, options.heaps, 100)
     asyncio.run(fill(bench.node, "/v1/heaps", changed, size))

@@ -4,7 +4,8 @@ The contents of heaps on this machine. `large`: one upload to three nodes beside
 and beside SeaweedFS; one read beside openssl and nginx. `small`: heaps of 5 KB a second, beside keys. `neighbours`:
 puts beside uploads, and beside other processes that write as much. `start`: a start with many chunk files. The parts
 that ran replace theirs in FILE. Exit status 1 when a median breaks its bound, or uploads cause an election.
-On a CPU without SHA instructions, the time of the three writers in `large` includes as much hashing as the nodes do.
+In `large`, `plain_write` only writes and fsyncs, and has no bound. `three_writers` also includes as much hashing as the
+nodes do, on a CPU without SHA instructions.
 """
 
 import argparse

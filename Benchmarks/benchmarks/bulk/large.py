@@ -2,6 +2,7 @@
 
 import subprocess
 import time
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 
 from testbed import children
@@ -18,6 +19,7 @@ from .writers import three_writers
 CURL = ["curl", "-q", "-fsS", "--noproxy", "*"]
 HASH_PASSES = 4
 """Each node hashes the chunks, and the receiving node also the whole heap."""
+RATIOS = [("upload", "plain_write"), ("upload", "three_writers"), ("upload", "seaweedfs_upload"), ("read", "openssl")]
 
 
 def large_heap(bench: Bench) -> Figures:
@@ -26,13 +28,15 @@ def large_heap(bench: Bench) -> Figures:
         file = home / "large"
         with open(file, "wb") as output:
             output.writelines(pieces("large", bench.size))
-        seconds = {"three_writers": _writers(bench.size)} | _raftd(bench, file)
+        seconds = {"three_writers": _writers(bench.size, software_hashing(bench.size, HASH_PASSES))}
+        seconds |= _raftd(bench, file)
         seconds |= {"openssl": _timed("openssl", "dgst", "-sha256", file), "nginx_read": _nginx(file)}
+        seconds |= {"plain_write": _writers(bench.size, nullcontext())}
         if bench.weed is not None:
             with scratch() as folder, seaweed(bench.weed, folder) as url:
                 seconds |= {"seaweedfs_upload": _timed(*CURL, "-T", file, url), "seaweedfs_read": _timed(*CURL, url)}
     figures = {f"{name}_mb_per_s": bench.size / MB / taken for name, taken in seconds.items()}
-    for own, other in [("upload", "three_writers"), ("upload", "seaweedfs_upload"), ("read", "openssl")]:
+    for own, other in RATIOS:
         if other in seconds:
             figures[f"{own}_over_{other}"] = seconds[other] / seconds[own]
     return figures
@@ -44,10 +48,10 @@ def _timed(*command: str | Path) -> float:
     return time.monotonic() - began
 
 
-def _writers(size: int) -> float:
+def _writers(size: int, beside: AbstractContextManager[None]) -> float:
     with scratch() as folder:
         began = time.monotonic()
-        with three_writers(folder, size), software_hashing(size, HASH_PASSES):
+        with three_writers(folder, size), beside:
             pass
         return time.monotonic() - began
 
