@@ -51,6 +51,37 @@ def test_the_job_reads_the_configuration_as_raftd_does(programs, tmp_path, clean
     assert len(list((tmp_path / "repo/backups").iterdir())) == 1
 
 
+@pytest.mark.debian("rclone")
+@pytest.mark.parametrize("in_file", ["nothing", "placeholders"])
+@pytest.mark.parametrize("token", ["none", "given"])
+def test_variables_of_the_node_may_complete_the_file(programs, tmp_path, cleanup, job, in_file, token):
+    authority, config = tmp_path / "ca.pem", tmp_path / "raftd.json"
+    cluster_port, client_port = free_ports(2)
+    address = f"127.0.0.1:{cluster_port}"
+    settings = {"peers": f"db1@{address}", "advertise-addr": address, "http-port": client_port}
+    own = {"node-id": "db1", "cluster-host": "127.0.0.1", "cluster-port": cluster_port, "session-db-path": tmp_path}
+    if in_file == "placeholders":
+        own |= {"advertise-addr": address, "peers": settings["peers"], "join-as-learner": "false"}
+        settings |= dict.fromkeys(own, "$SET BY THE UNIT")
+    else:
+        settings["cluster-port"] = cluster_port
+    variables = [f"RAFTD_{name.upper().replace('-', '_')}={value}" for name, value in own.items()]
+    command = ["env", *variables, str(programs.raftd), f"--config={config}"]
+    node = Node("db1", cluster_port, client_port, command, tmp_path, tmp_path / "db1.log")
+    if token == "given":
+        output_of(programs.raftctl, "cert", "new", authority)
+        settings |= {"cluster-ca": str(authority), "http-cert": "auto"}
+        node.authorities = authority
+        with (tmp_path / "backup.env").open("a") as job_settings:
+            job_settings.write(f"\nRAFTCTL_TOKEN_FILE={tmp_path}/cluster-db1/operator-token")
+    config.write_text(json.dumps(settings))
+    node.start()
+    cleanup.callback(node.kill)
+    eventually("the node to be ready", lambda: node.is_ready)
+    output_of("bash", job)
+    assert len(list((tmp_path / "repo/backups").iterdir())) == 1
+
+
 def test_an_invalid_setting_is_named(job, tmp_path):
     (tmp_path / "raftd.json").write_text('{"http-port": "eighty"}')
     status, output = run("bash", job)
