@@ -1,9 +1,10 @@
 """What RaftdSessionService stores, and what it rejects."""
 
 import asyncio
+import json
 from contextlib import contextmanager
 from functools import reduce
-from math import inf
+from math import inf, nan
 from string import ascii_lowercase
 
 import pytest
@@ -48,6 +49,20 @@ async def test_unusual_values_come_back_equal(node, random):
         await first.append_event(session, unusual)
         assert await second.get_session(**CHAT) == session
         assert session.state == state | {"limit": inf}
+
+
+@pytest.mark.parametrize(("other", "stored"), [(len, repr(len)), (b"\xff", "/w==")], ids=["function", "bytes"])
+@in_loop
+async def test_numbers_stay_beside_a_value_that_adk_replaces(node, other, stored):
+    def state(other):
+        return {name: {"numbers": [nan, inf, -inf], "other": other} for name in ("own", "app:a", "user:a")}
+
+    async with services(node.url) as (first, second, _):
+        session = await first.create_session(**CHAT, state=state(other))
+        for _ in "created", "appended":
+            loaded = (await second.get_session(**CHAT)).state
+            assert json.dumps(loaded, sort_keys=True) == json.dumps(state(stored), sort_keys=True)
+            await first.append_event(session, event("a", **state(other)))
 
 
 @in_loop

@@ -6,6 +6,7 @@ from typing import Any
 
 from google.adk.events import EventActions
 from google.adk.sessions import State
+from pydantic import ConfigDict
 from pydantic_core import to_jsonable_python
 
 from .. import _json
@@ -20,6 +21,12 @@ AS_TEXT = "$json"
 MAX_VALUES = 100_000
 """A value with more parts is stored as text."""
 KEYS_PER_PAGE = 1000
+
+
+class _Actions(EventActions):
+    """Has ADK's substitutes for values that are not JSON, but keeps NaN and infinities."""
+
+    model_config = ConfigDict(ser_json_inf_nan="constants")
 
 
 def changes(
@@ -88,8 +95,7 @@ def _jsonable(value: Any) -> Any:
     try:
         return to_jsonable_python(value)
     except Exception:
-        # ADK has substitutes for such values, but would also replace NaN.
-        return EventActions(state_delta={"": value}).model_dump(mode="json")["state_delta"][""]
+        return _Actions(state_delta={"": value}).model_dump(mode="json")["state_delta"][""]
 
 
 def _wrapped(value: Any) -> Any:
