@@ -10,6 +10,7 @@ from javascript_actor import EVENTS, javascript
 from raftd import AsyncClient, Conflict, InvalidRequest, LeaseLost, ReplyEnded
 from raftd._conversations.conversations import Conversations
 from raftd._conversations.run import framework_run
+from raftd._pending import Pending
 from replies import LONG, shown
 from testbed.cluster import Cluster
 
@@ -234,6 +235,21 @@ async def test_a_decision_supersedes_no_question(url, monkeypatch):
         assert await chat.replies.resume("call") is None
         await chat.job("a")
         assert await chat.history() == ["a?", "a:!"]
+
+
+@pytest.mark.parametrize("source", ["the job", "a handler of 0.9"])
+@asynchronous
+async def test_any_delivered_question_withdraws_a_decision(url, monkeypatch, source):
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    async with AsyncClient(url) as client:
+        chat = Chat(client)
+        await chat.reply("a").start(append=[] if source == "the job" else ["a?"])
+        await client.session(chat.reply("a").name).write(unset=["asks"])
+        async with chat.reply("a") as reply, framework_run(reply, None, 0) as run:
+            prompt = Pending("prompt", "a", {"role": "user", "content": "a?"})
+            await run.deliver(0, await run.pending(None, None) or [prompt])
+            await run.confirm_delivery()
+            assert await chat.replies.resume("call") is None
 
 
 @pytest.mark.parametrize("open_reply", ["decides", "has paused", "unknown"])

@@ -266,6 +266,19 @@ def test_a_pending_call_is_not_reported_as_decided_during_another_reply(node, mo
     with_node(node, test)
 
 
+def test_a_question_that_the_job_gets_withdraws_a_decision(node, monkeypatch):
+    async def test(client):
+        shop = Shop(client)
+        await shop.complete("ask")
+        shop.agent.model = ScriptedModel([[assistant_message("Hello.")]])
+        job = await shop.stalled_job("ask again", "after the run")
+        assert await shop.pending() == [] and await shop.replies.resume("c1") is None
+        await crash(job)
+
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    with_node(node, test)
+
+
 def test_a_stopped_decision_is_deleted_with_the_conversation(node):
     async def test(client):
         shop = Shop(client)

@@ -46,11 +46,17 @@ class Run:
         """Those that wait for the end of the job, since they follow its text."""
         self._pending: list[Pending] = []
         self._is_delivering = False
+        self._has_asked = "asks" in state
 
     async def remember(self, **notes: Any) -> None:
         """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""
         self.notes |= notes
         await self.writer._set({"notes": dict(self.notes)})
+
+    async def note_question(self) -> None:
+        """Lets `resume` see that the run answers a newer question, once that is no longer pending."""
+        if not (self._has_asked or "asks" in self.notes):
+            await self.remember(asks=True)
 
     async def notes_of(self, reply: str) -> dict[str, Any] | None:
         """Of another reply of the conversation. None once that has expired."""
@@ -88,6 +94,8 @@ class Run:
 
     async def deliver(self, position: Any, messages: Sequence[Pending]) -> None:
         """Call it before the framework gets the messages, with its present position. Other pending ones are dropped."""
+        if not all(each.is_partial for each in messages):
+            await self.note_question()
         if self._pending and list(messages) != self._pending:
             await self._store_pending(messages)
         if self._pending:

@@ -85,6 +85,7 @@ class Job:
             raise ValueError(
                 f"reply {self._reply.name}: it has no question. Pass one to start(append=[…]) or to stream_reply."
             )
+        await self._run.note_question()
         if truncate is not None:
             # The pending messages count as the conversation's last items.
             earlier = earlier[: max(0, truncate - self._run.start)]
