@@ -79,19 +79,22 @@ def test_a_rejected_start_changes_nothing(url, starter):
             assert starts(chat, {}) and chat.current_reply().id == "new" and not stored(chat), name
 
 
-@pytest.mark.parametrize("case", ["append", "several", "set", "truncate", "partial", "excessive partial"])
+@pytest.mark.parametrize("case", ["append", "several", "set", "truncate", "steps", "partial", "excessive partial"])
 def test_a_start_beyond_the_size_of_a_log_keeps_the_open_reply(small_url, starter, case):
     def options(size):
         text = "ü" * (size // 2) + "x" * (size % 2)
         return {
-            "several": {"append": [{"text": "short"}] * 3 + [{"text": text}]},
+            "several": {"append": [{"text": "short"}] * 50 + [{"text": text}]},
             "set": {"set": {"title": text}},
             "truncate": {"truncate": 1, "append": [{"text": text}]},
+            "steps": {"truncate": 1, "append": [{"text": text}]},
         }.get(case, {"append": [{"text": text}]})
 
     def accepts(size, is_stopped):
         chat = client.session(uuid4().hex)
         chat.reply("old").start(append=["x" * 1000] * 2, set={"title": "x" * 500}, keep_partial="partial" in case)
+        if case == "steps":
+            chat.append(code="1", output_heap="heap", meta={"text": "x" * 1000})
         old = client.session(chat.reply("old").name)
         old.write(append=["x" * (SESSION_LIMIT - 1000 if case == "excessive partial" else 700)])
         if is_stopped:
@@ -105,7 +108,8 @@ def test_a_start_beyond_the_size_of_a_log_keeps_the_open_reply(small_url, starte
     starts = starter(small_url)
     with Client(small_url) as client:
         too_large = bisect(range(SESSION_LIMIT), False, key=lambda size: not accepts(size, is_stopped=True))
-        assert [accepts(too_large + excess, is_stopped=False) for excess in (-64, 0, 1000)] == [True, False, False]
+        assert accepts(too_large - 1, is_stopped=False)
+        assert case == "steps" or not any(accepts(too_large + excess, is_stopped=False) for excess in (0, 1000))
 
 
 def test_a_write_during_the_checks_keeps_the_open_reply(url, monkeypatch):

@@ -1,6 +1,6 @@
 """Operations on a session log."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -23,8 +23,10 @@ from .steps import Cleanup, Retries, Steps, answer_to, fenced, read_pages
 
 CATCH_UP_ENTRIES = 50
 """The first page of a reader that has seen the log before."""
-ENTRY_OVERHEAD_BYTES = 30
-"""What a node adds to an entry's size, within a few bytes."""
+MESSAGE_OVERHEAD_BYTES = 27
+"""What a node adds to the size of a message's id and data."""
+PROBE_OVERHEAD_BYTES = 28
+"""The same for the code of the step that `check_capacity` sends."""
 IMPOSSIBLE_INDEX = 2**53 - 1
 
 
@@ -168,20 +170,23 @@ class Log:
             yield replace(writes.write(self.name, state.body), needs_key=False)
 
     def growth(self, change: Write, head: SessionContents) -> Steps[int]:
-        """The approximate bytes that the write adds to the log's size."""
+        """The bytes that the write adds to the log's size. 0 if it removes steps, whose size is not computed."""
         state = {name: value for name, value in head.state.items() if name not in change.unset} | dict(change.set)
-        growth = size_of(change.append) + _json_size(state) - _json_size(head.state)
+        growth = size_of(change.append) + _state_size(state) - _state_size(head.state)
         if change.truncate is not None and change.truncate < head.next_index:
             removed = (yield from self.read(last=head.next_index - change.truncate)).entries
-            growth -= size_of([Message(each.code or each.data, each.id) for each in removed])
+            if any(each.output_heap for each in removed):
+                return 0
+            growth -= size_of([Message(each.data, each.id) for each in removed])
         return growth
 
     def check_capacity(self, growth: int) -> Steps[None]:
-        """Raises InvalidRequest if these bytes and one more empty entry would exceed --max-session-size. It changes
-        nothing: nodes check that limit before the index of a step. Other errors are left to the real write."""
-        if growth <= 0:
+        """Raises InvalidRequest if these bytes would exceed --max-session-size. It changes nothing: nodes check that
+        limit before the index of a step. Other errors, and a growth below a step's size, are left to the real write."""
+        length = growth - PROBE_OVERHEAD_BYTES - _varint_size(growth - PROBE_OVERHEAD_BYTES)
+        if length <= 0:
             return
-        step = sessions.append(self.name, UNSET, code=" " * growth, output_heap="-", expected_index=IMPOSSIBLE_INDEX)
+        step = sessions.append(self.name, UNSET, code=" " * length, output_heap="-", expected_index=IMPOSSIBLE_INDEX)
         try:
             yield replace(step, needs_key=False)
         except RaftdError as error:
@@ -242,12 +247,22 @@ class Log:
 
 
 def size_of(messages: Sequence[Message]) -> int:
-    """The approximate bytes that they take in a log."""
-    return sum(ENTRY_OVERHEAD_BYTES + len((each.id or "").encode()) + _json_size(each.data) for each in messages)
+    """The bytes that they take in a log."""
+    ids = sum(_stored_size(each.id) for each in messages if each.id)
+    return ids + sum(MESSAGE_OVERHEAD_BYTES + _stored_size(_json.dumps(each.data)) for each in messages)
 
 
-def _json_size(data: object) -> int:
-    return len(_json.dumps(data).encode())
+def _state_size(state: Mapping[str, object]) -> int:
+    return sum(_stored_size(name) + _stored_size(_json.dumps(value)) for name, value in state.items())
+
+
+def _stored_size(text: str) -> int:
+    length = len(text.encode())
+    return _varint_size(length) + length
+
+
+def _varint_size(number: int) -> int:
+    return max(1, (number.bit_length() + 6) // 7)
 
 
 def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, bool]]:
