@@ -9,9 +9,11 @@ from google.adk.errors.input_validation_error import InputValidationError
 from google.genai.types import FileData, Part
 from langgraph.store.base import PutOp
 from langgraph_saver.releases import released
-from raftd import AsyncClient, Client, Forbidden, Unavailable
+from raftd import AsyncClient, Client, Forbidden, InvalidRequest, Unavailable
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdStore
+from servers import Response, forward, serving
+from testbed.support.waiting import eventually
 
 from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
@@ -71,6 +73,40 @@ def test_a_search_sees_a_change_on_any_page_of_the_keys(url, random, monkeypatch
             put = PutOp((random.choice("aab"),), random.choice("12345678"), {"n": number} if number % 4 else None)
             RaftdStore(client).batch([put])
             assert store.search(("a",)) == store.search(("a",)) == RaftdStore(client).search(("a",))
+
+
+@pytest.mark.parametrize("count", [1, 101])
+def test_a_search_sees_a_new_cluster_that_repeats_the_revisions(started_node, count):
+    def fill(text):
+        RaftdStore(client).batch(PutOp(("ada",), str(number), {"text": text}) for number in range(count))
+        return [each.revision for each in client.list("langgraph/store/")]
+
+    node = started_node()
+    with Client(node.url, timeout=50) as client:
+        store = RaftdStore(client)
+        revisions = fill("old")
+        assert store.search(("ada",))[0].value == {"text": "old"}
+        node.kill()
+        node.wipe()
+        node.start()
+        eventually("the node to be ready", lambda: node.is_ready)
+        assert fill("new") == revisions
+        assert [item.value for item in store.search(("ada",), limit=count)] == [{"text": "new"}] * count
+
+
+@pytest.mark.parametrize("status", [400, 401, 403, 404, 405, 501])
+@in_loop
+async def test_a_proxy_need_not_forward_heaps(url, status):
+    ada = {"app_name": "shop", "user_id": "ada"}
+    with serving(lambda request: Response(status) if "/v1/heaps" in request.path else forward(request, url)) as proxy:
+        async with AsyncClient(proxy, timeout=50) as client:
+            service = RaftdSessionService(client)
+            await service.create_session(**ada, state={"user:name": "Ada"})
+            await service.user(**ada).delete()
+            assert await service.get_user_state(**ada) == {}
+            assert await RaftdStore(client).asweep_ttl() == 0
+            with pytest.raises(InvalidRequest):
+                await ITEMS.save(RaftdStore(client), "ada", "large", LARGE)
 
 
 @pytest.mark.parametrize("lines", [1, 50], ids=["in the key", "in the heap"])
@@ -150,6 +186,9 @@ async def test_the_store_needs_heaps_only_for_large_items(closed):
         for method, *data in [(ITEMS.load,), (ITEMS.delete,), (ITEMS.save, b""), (ITEMS.save, large)]:
             with pytest.raises(Forbidden, match=r"--write 'heaps/langgraph/\*'"):
                 await method(store, "ada", "large", *data)
+        with pytest.raises(InvalidRequest, match=r"max-value-size.*--write 'heaps/langgraph/\*'") as rejected:
+            await ITEMS.save(store, "ada", "new", large)
+        assert rejected.value.code.endswith("too_large")
         assert await store.asweep_ttl() == await RaftdStore(neighbour).asweep_ttl() == 0
         assert await ITEMS.load(RaftdStore(owner), "ada", "large") == large
 

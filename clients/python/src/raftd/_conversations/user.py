@@ -10,7 +10,7 @@ from .. import _search as search
 from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
-from .._errors import Forbidden, WrongAddress
+from .._errors import RaftdError
 from .._operations.files import Files
 from .._search import Match, MatchMode
 from .conversations import escaped, unescaped
@@ -128,7 +128,7 @@ class UserData:
         if self._layout.files:
             try:
                 await self._client._transport.run(self._layout.files.erase())
-            except (Forbidden, WrongAddress):
+            except RaftdError:
                 # The token or a proxy need not allow files that the application does not use.
                 if await self._client.get(self._layout.files_flag):
                     raise

@@ -43,6 +43,7 @@ MAX_STEM = 400
 """A longer key is shortened in the names of its heaps, since they and keys with a TTL have about 500 bytes."""
 KEPT_STEM = MAX_STEM - 64
 PAGE_KEYS = 1000
+NOT_ALLOWED = (400, 401, 403, 404, 405, 501)
 
 _RECORD = re.compile(rb'\{"%b":"([0-9a-f]{32})"' % re.escape(FILE_MEMBER).encode())
 _VERSION = re.compile(VERSION + r"\d+$")
@@ -163,7 +164,7 @@ class Files:
         page = None
         # The token, a proxy or an old node may not allow heaps.
         with suppress(WrongAddress):
-            page = yield from unless(lambda each: each.status in (400, 403, 404), contents.page(prefix[:KEPT_STEM]))
+            page = yield from unless(lambda each: each.status in NOT_ALLOWED, contents.page(prefix[:KEPT_STEM]))
         while page:
             heaps = [each.heap for each in page.items if each.heap not in in_use]
             keys = (yield from self._upload_keys(prefix[:KEPT_STEM])) if heaps else set()

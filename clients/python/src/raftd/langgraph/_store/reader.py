@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import inf
-from typing import NamedTuple
+from operator import attrgetter
 
 from ... import KeyValue
 from ... import _keys as kv
@@ -30,20 +30,12 @@ MAX_UNPROBED = 100
 _REVISION = re.compile(rb'\{"revision":(\d+),')
 
 
-class Moment(NamedTuple):
-    """The state of the cluster from which a page was read."""
-
-    cluster: str | None
-    """A new cluster at the same address repeats revisions."""
-    revision: int | None
-
-
 @dataclass
 class Listing:
     """The items under a prefix."""
 
-    moment: Moment
-    """It has every write up to this one."""
+    revision: int | None
+    """Of the cluster. The listing has every write up to it."""
     items: list[StoredItem]
     """Without bodies, most recently updated first."""
     pages: dict[bytes, Revisions] = field(default_factory=dict)
@@ -55,8 +47,8 @@ class Listing:
 
     def note_read(self, revision: int) -> None:
         """A transaction that only reads also takes a revision. That alone does not outdate the listing."""
-        if (moment := self.moment).revision == revision - 1:
-            self.moment = Moment(moment.cluster, revision)
+        if self.revision == revision - 1:
+            self.revision = revision
 
 
 class Reader:
@@ -80,10 +72,10 @@ class Reader:
         """Up to LARGEST_TRANSACTION items with their bodies, as listed or newer. It may omit deleted ones."""
         found = {}
         for each in listed:
-            if (cached := self._items.get((listing.moment.cluster, each.key))) and cached.revision >= each.revision:
+            if (cached := self._items.get(each.key)) and cached.revision == each.revision:
                 found[each.key] = cached
         entries = yield from read_entries([each.key for each in listed if each.key not in found], listing.note_read)
-        found |= {entry.key: self._cached(listing.moment.cluster, entry) for entry in entries if entry}
+        found |= {entry.key: self._cached(entry) for entry in entries if entry}
         return [found[each.key] for each in listed if each.key in found]
 
     def whole(self, item: StoredItem) -> Steps[StoredItem]:
@@ -97,60 +89,69 @@ class Reader:
         return replace(item, body=item.body + rest, file=None)
 
     def _scan(self, prefix: str) -> Steps[Listing]:
-        moments: list[Moment] = []
+        revisions: list[int | None] = []
         items: list[StoredItem] = []
 
         def take(response: Answer) -> None:
-            moments.append(_moment(response))
-            items.extend(self._listed(moments[0].cluster, entry) for entry in entries_of(response))
+            revisions.append(_revision(response))
+            items.extend(map(self._listed, entries_of(response)))
 
         yield from scan_pages(prefix, SCAN_PAGE, take)
-        return Listing(moments[0], items)
+        return Listing(revisions[0], items)
 
     def _updated(self, prefix: str, known: Listing) -> Steps[Listing | None]:
         """None if a scan is cheaper, or the cluster is another one."""
-        if len(known.items) > MAX_UNPROBED and known.moment.revision:
-            moment = yield from answer_to(Call(kv.revisions(prefix, 1).request, _moment))
-            if moment == known.moment:
-                return known
+        if len(known.items) > MAX_UNPROBED and known.revision:
+            revision = yield from answer_to(Call(kv.revisions(prefix, 1).request, _revision))
+            if revision == known.revision:
+                return known if (yield from _has_same_history(known.items)) else None
         pages: dict[bytes, Revisions] = {}
 
-        def read(call: Call[Revisions], response: Answer) -> tuple[Moment, Call[Revisions] | None]:
-            moment = _moment(response)
-            text = response.body.partition(b",")[2] if moment.revision else response.body
+        def read(call: Call[Revisions], response: Answer) -> tuple[int | None, Call[Revisions] | None]:
+            revision = _revision(response)
+            text = response.body.partition(b",")[2] if revision else response.body
             page = pages[text] = known.pages.get(text) or call.read(response)
-            return moment, page.next
+            return revision, page.next
 
         first = kv.revisions(prefix, LARGEST_PAGE)
-        moment, call = yield from answer_to(Call(first.request, partial(read, first)))
-        if moment.cluster != known.moment.cluster:
-            return None
+        revision, call = yield from answer_to(Call(first.request, partial(read, first)))
         while call:
             _, call = yield from answer_to(Call(call.request, partial(read, call)))
         if pages.keys() == known.pages.keys():
-            known.moment = moment
+            if not (yield from _has_same_history(known.items)):
+                return None
+            known.revision = revision
             return known
         revisions = dict(pair for page in pages.values() for pair in page.items)
         items = [item for item in known.items if revisions.get(item.key) == item.revision]
-        if 2 * len(items) < len(revisions):
+        if 2 * len(items) < len(revisions) or not (yield from _has_same_history(items)):
             return None
         changed = sorted(revisions.keys() - {item.key for item in items})
-        listing = Listing(moment, items, pages)
+        listing = Listing(revision, items, pages)
         for start in range(0, len(changed), LARGEST_TRANSACTION):
             entries = yield from read_entries(changed[start : start + LARGEST_TRANSACTION], listing.note_read)
-            listing.items += [self._listed(moment.cluster, entry) for entry in entries if entry]
+            listing.items += [self._listed(entry) for entry in entries if entry]
         return listing
 
-    def _listed(self, cluster: str | None, entry: KeyValue) -> StoredItem:
-        item = self._cached(cluster, entry)
+    def _listed(self, entry: KeyValue) -> StoredItem:
+        item = self._cached(entry)
         return StoredItem(item.key, item.header, b"", item.revision)
 
-    def _cached(self, cluster: str | None, entry: KeyValue) -> StoredItem:
+    def _cached(self, entry: KeyValue) -> StoredItem:
         item = StoredItem.read(entry)
-        self._items.put((cluster, item.key), item, len(entry.key) + len(entry.value))
+        self._items.put(item.key, item, len(entry.key) + len(entry.value))
         return item
 
 
-def _moment(response: Answer) -> Moment:
+def _has_same_history(items: Sequence[StoredItem]) -> Steps[bool]:
+    """A new or restored cluster repeats revisions. The newest item shows that, since its header has a time."""
+    if not items:
+        return True
+    newest = max(items, key=attrgetter("revision"))
+    entry = yield from answer_to(kv.get(newest.key))
+    return entry is not None and entry.revision == newest.revision and StoredItem.read(entry).header == newest.header
+
+
+def _revision(response: Answer) -> int | None:
     match = _REVISION.match(response.body)
-    return Moment(response.headers.get("raftd-cluster"), int(match[1]) if match else None)
+    return int(match[1]) if match else None

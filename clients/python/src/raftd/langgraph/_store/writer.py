@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from io import BytesIO
 
 from ... import Conflict, Delete, Exists, InvalidRequest, KeyValue, Missing, Put, RaftdError, RevisionIs
+from ..._errors import Forbidden, Unauthorized, WrongAddress
 from ..._files import Source
 from ..._operations.files import File, deferring_cleanup
 from .._keys import LONGEST_KEY
@@ -48,6 +49,7 @@ class Writer:
         self.part_size = part_size
         self._rejected_size = LARGEST_VALUE + 1
         """An item of this size is not offered as a value."""
+        self._rejection_code = "too_large"
 
     def write(self, items: Items, visible: Visible) -> Steps[None]:
         """Removes from `items` what is done."""
@@ -90,9 +92,16 @@ class Writer:
                 if not error.code.endswith("too_large") or error.outcome_unknown:
                     raise
                 self._rejected_size = size
+                self._rejection_code = error.code
         # With the vectors in the key, a query need not download the heap.
         kept = item.vectors_size if item.vectors_size <= min(self.part_size, len(item.body)) // 2 else 0
-        file = yield from FILES.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
+        try:
+            file = yield from FILES.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
+        except (Forbidden, Unauthorized, WrongAddress) as error:
+            # The token or a proxy need not allow files. The item is then too large.
+            rejection = InvalidRequest(f"item {item.key} exceeds --max-value-size, and cannot be a file: {error}")
+            rejection.code = self._rejection_code
+            raise rejection from error
         items[item.key] = replace(item, body=item.body[:kept], file=file)
         yield from _commit([replace(write, item=items[item.key])], items)
 
