@@ -39,6 +39,22 @@ class Unlisted(RaftdSaver):
     alist = BaseCheckpointSaver.alist
 
 
+class PlainIterator:
+    def __init__(self, items):
+        self._items = items
+
+    def __aiter__(self):
+        return self
+
+    def __anext__(self):
+        return anext(self._items)
+
+
+class WithoutGenerator(RaftdSaver):
+    def alist(self, *arguments, **options):
+        return PlainIterator(super().alist(*arguments, **options))
+
+
 def chain(**nodes):
     return StateGraph(MessagesState).add_sequence(list(nodes.items())).add_edge(START, next(iter(nodes)))
 
@@ -201,6 +217,13 @@ async def test_a_saver_without_alist_passes_only_the_decided_breakpoint(node, pl
         second = await shop.click(first)
         assert not shop.paid
         await shop.click(second)
+
+
+@in_loop
+async def test_alist_may_return_any_iterator(node):
+    async with shop_at(node, "root", {}, ["7"], WithoutGenerator) as shop:
+        await shop.ask("5", dies_at="pay")
+        await shop.ask("7")
 
 
 @pytest.mark.parametrize("input", [None, Command(resume={})])

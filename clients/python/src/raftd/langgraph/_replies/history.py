@@ -1,7 +1,7 @@
 """Lists the checkpoints of a thread with any saver."""
 
 from collections.abc import AsyncGenerator
-from contextlib import aclosing
+from contextlib import aclosing, nullcontext
 from typing import Any
 
 from langgraph.checkpoint.base import CheckpointTuple
@@ -21,7 +21,9 @@ class History:
         thread = {"configurable": {"thread_id": self._state.config["configurable"]["thread_id"]}}
         options = {"filter": {REPLY: reply}, "limit": 1} if reply else {}
         try:
-            async with aclosing(self._saver.alist(thread, **options)) as listed:
+            listed = self._saver.alist(thread, **options)
+            # The interface promises only an iterator.
+            async with aclosing(listed) if hasattr(listed, "aclose") else nullcontext():
                 async for saved in listed:
                     yield saved
         except NotImplementedError:
