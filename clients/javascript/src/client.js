@@ -5,7 +5,7 @@ import { hasAttachmentName, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
-import { checkCondition, checkOperation, checkOptions, reportUnread, takeNoOptions } from "./options.js";
+import { checkCondition, checkOperation, checkOptions, reportUnread, takeNoOptions, warnOnce } from "./options.js";
 import { purge } from "./purge.js";
 import { Replies } from "./reply.js";
 import { pointerLogOf } from "./reply-log.js";
@@ -15,6 +15,8 @@ import { infoOf } from "./summary.js";
 import { warnOfMissedThreads } from "./thread-logs.js";
 import { Transport } from "./transport.js";
 import { comparisonsOf, copyOf, ifRevision, keyValueOf, operationOf, segment } from "./wire.js";
+
+const MAX_COMPARISONS = 128;
 
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./wire.js").KeyValue} KeyValue */
@@ -125,7 +127,11 @@ export class Client {
     checkOptions("Client.transaction", options);
     conditions.forEach(checkCondition);
     [...operations, ...options.otherwise ?? []].forEach(checkOperation);
-    const compare = conditions.flatMap(comparisonsOf);
+    let compare = conditions.flatMap(comparisonsOf);
+    if (compare.length > MAX_COMPARISONS && conditions.length <= MAX_COMPARISONS) {
+      warnOnce("a transaction with this many entries as conditions compares only their values: pass { key, revision }");
+      compare = conditions.map((each) => comparisonsOf(each)[0]);
+    }
     const json = { compare, then: operations.map(operationOf), else: (options.otherwise ?? []).map(operationOf) };
     const expects = ["results", "succeeded", "revision"];
     const request = {

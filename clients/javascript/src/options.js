@@ -125,7 +125,7 @@ function adviceFor(name, { names, advice }) {
 }
 
 /** @param {string} message */
-function warnOnce(message) {
+export function warnOnce(message) {
   if (warned.has(message) || warned.size === MAX_WARNINGS) return;
   warned.add(message);
   warn(`raftd: ${message}.`);

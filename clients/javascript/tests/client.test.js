@@ -292,3 +292,12 @@ test("inherited conditions count, and so does each member of a transaction's con
   assert.equal(await holds({ ...stale, revision }), true);
   assert.equal(await holds({ ...stale, revision, exists: false }), false);
 });
+
+test("a transaction takes as many entries as conditions as the cluster takes comparisons", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  await client.transaction([], Array.from({ length: 128 }, (_, index) => ({ put: `many/${index}`, value: "a" })));
+  const entries = await take(client.list("many/"), 128);
+  assert.equal((await client.transaction(entries, [{ put: "many/0", value: "b" }])).succeeded, true);
+  assert.equal((await client.transaction(entries, [])).succeeded, false);
+  assert.equal(mock.calls.filter((call) => call.arguments[0].includes("only their values")).length, 1);
+});

@@ -8,6 +8,8 @@ export function checkOptions<T>(subject: keyof typeof CALLS, options: T): NonNul
  * @param {string} subject @param {any} members @param {Call} call
  */
 export function reportUnread(subject: string, members: any, call: Call): void;
+/** @param {string} message */
+export function warnOnce(message: string): void;
 /**
  * Checks the members of one operation of a transaction, or of a log write's `keys`.
  * @param {import("./client.js").Operation} operation
