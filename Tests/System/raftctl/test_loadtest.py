@@ -102,10 +102,10 @@ def test_own_nodes_saturate_and_ignore_the_cluster_of_the_shell(member, monkeypa
     assert status == 0, output
     results, _ = written()
     assert [(sorted(step["loaded"]), sorted(step["checked"])) for step in results["steps"]] == 3 * [(NODES, NODES)]
-    assert [step["rate"] for step in results["steps"]][:2] == [500_000, 1_000_000]
+    assert [step["rate"] for step in results["steps"]][1:] == [500_000, 1_000_000]
     assert results["saturation_per_second"] == max(step["puts_per_second"] for step in results["steps"])
-    assert results["sustained_per_second"] in (None, results["steps"][2]["rate"]) and "Saturates at" in output
-    assert results["steps"][2]["rate"] < 500_000 and "Raise --steps" in output
+    assert results["sustained_per_second"] in (None, results["steps"][0]["rate"]) and "Saturates at" in output
+    assert results["steps"][0]["rate"] < 500_000 and "Raise --steps" in output
     assert member.status()["peers"] == []
     assert_own_nodes_are_gone(output)
 

@@ -67,6 +67,12 @@ def test_the_reported_rate_is_at_most_15_percent_below_the_capacity(random):
         assert_finds_capacity(server, server.search(start=random.choice([30, 500, 500, 100_000])))
 
 
+def test_the_json_has_the_steps_in_order_of_their_rates():
+    results = Server(3000).search()
+    rates = [step.offered for step in results.steps]
+    assert [step["rate"] for step in results.json["steps"]] == sorted(rates) != rates
+
+
 def test_one_stall_of_any_length_in_any_step_changes_nothing(random):
     for capacity in capacities(random, 200):
         stalled = random.randrange(len(Server(capacity).search().steps))

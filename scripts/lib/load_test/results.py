@@ -93,6 +93,7 @@ class Results:
     @property
     def json(self) -> dict[str, Any]:
         search = self.search
+        by_rate = sorted(self.steps, key=lambda step: step.offered)
         return {
             "started": self.started.isoformat(timespec="seconds"),
             "endpoints": self.endpoints,
@@ -108,7 +109,7 @@ class Results:
             "sustained_per_second": search.sustained and search.sustained.offered,
             "objective_per_second": search.within_objective and search.within_objective.offered,
             "verified_writes": self.verified_writes,
-            "steps": [step.result | {"sustained": search.is_sustained(step)} for step in self.steps],
+            "steps": [step.result | {"sustained": search.is_sustained(step)} for step in by_rate],
             "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
             "failed_step": self.failed and self.failed.result,
         }
