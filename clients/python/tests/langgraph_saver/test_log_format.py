@@ -14,7 +14,7 @@ from langgraph.checkpoint.serde.encrypted import EncryptedSerializer
 from langgraph.graph import START, MessagesState, StateGraph
 from raftd import RaftdError
 from raftd.langgraph import RaftdSaver
-from raftd.langgraph._log import deltas, entries
+from raftd.langgraph._log import deltas, entries, fetched
 
 from .memory import MemoryClient
 from .threads import ENCRYPTED, Cipher, chain, chat, config, ids, latest, on, put, versioned
@@ -28,6 +28,9 @@ def bodies(client):
 
 
 def test_any_chain_of_edits_is_rebuilt(random):
+    def rebuilt(number):
+        return deltas.rebuild(number, len(values[number]), lambda it: stored[it][0], lambda it: stored[it][1])
+
     for alphabet in (b"a", b"ab", bytes(range(256))):
         values = {1: bytes(random.choices(alphabet, k=20_000))}
         stored = {1: ([], values[1])}
@@ -39,7 +42,7 @@ def test_any_chain_of_edits_is_rebuilt(random):
                 value[start : start + random.choice([0, 1, 3000])] = random.choices(alphabet, k=random.choice([0, 700]))
             values[number] = bytes(value)
             stored[number] = deltas.difference(values[number], sources)
-            assert deltas.rebuild(number, len(value), stored.__getitem__) == value
+            assert rebuilt(number) == value
         assert sum(len(literal) for _, literal in stored.values()) < sum(map(len, values.values())) / 5
 
 
@@ -79,6 +82,22 @@ def test_segments_bound_a_read_and_repeat_at_most_a_third(random):
         saved = RaftdSaver(client).get_tuple(place)
         assert client.bytes_read < client.size / 3
         assert "absent" in str(place) or saved.checkpoint["channel_values"]["document"] == document
+
+
+def test_a_cold_load_takes_three_reads_and_decodes_no_delta_that_adds_nothing(monkeypatch, random):
+    saver = RaftdSaver(client := MemoryClient())
+    place = config()
+    messages = []
+    for number in range(10):
+        messages.append(random.randbytes(1000))
+        if number:
+            saver.put_writes(place, [("value", messages[-1])], "task")
+        place = put(saver, place, str(number), messages)
+    monkeypatch.setattr(fetched, "body_of", body_of := Mock(wraps=entries.body_of))
+    other = MemoryClient(client.entries)
+    assert latest(RaftdSaver(other), config()) == messages and other.calls == 3
+    # Only the first checkpoint has a message among its literal bytes.
+    assert [each.args[0][0]["id"] for each in body_of.call_args_list if each.args[0][0]["kind"] != "writes"] == ["0"]
 
 
 def test_a_warm_turn_takes_two_reads_and_at_most_five_writes():

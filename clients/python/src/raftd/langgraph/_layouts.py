@@ -46,6 +46,10 @@ class Policy:
         self._enabled_at = self._probed_at = -inf
         self._has_warned = False
 
+    @property
+    def is_unread(self) -> bool:
+        return self._enabled_at == -inf
+
     def expects_logs(self) -> Steps[bool]:
         """False if the cluster has not switched, or this client is known to be unable to use logs."""
         if time.monotonic() > self._enabled_at + POLICY_SECONDS:
@@ -127,7 +131,9 @@ class Layouts:
         def once() -> Steps[T]:
             nonlocal is_first
             tail = self.tails.get(thread)
-            must_look = tail or not is_first or (yield from self.expects_logs())
+            # A thread with a marker needs no policy, so looking first saves a new client one request.
+            is_new_client = self.creates_logs and self.policy.is_unread
+            must_look = tail or not is_first or is_new_client or (yield from self.expects_logs())
             is_trusted = tail and is_first and trusts_cache
             is_first = False
             if must_look and not is_trusted:

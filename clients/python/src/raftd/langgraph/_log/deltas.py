@@ -61,15 +61,21 @@ def difference(target: bytes, sources: Mapping[int, bytes]) -> tuple[list[Range]
     return ranges, bytes(literal)
 
 
-def rebuild(number: int, size: int, delta_of: Callable[[int], tuple[Sequence[Range], bytes]]) -> bytes:
+def rebuild(
+    number: int, size: int, ranges_of: Callable[[int], Sequence[Range]], literal_of: Callable[[int], bytes]
+) -> bytes:
     """Follows ranges backwards, without building the values between. A value without ranges is its literal bytes.
-    Raises LookupError if a range does not exist."""
+    Calls `literal_of` only for values that contribute bytes. Raises LookupError if a range does not exist."""
     result = bytearray(size)
     wanted = {number: [(0, size, 0)]}
     while wanted:
         number = max(wanted)
-        ranges, literal = delta_of(number)
-        ranges = ranges or [(LITERAL, 0, len(literal))]
+        if not (ranges := ranges_of(number)):
+            literal = literal_of(number)
+            for start, length, destination in wanted.pop(number):
+                result[destination : destination + length] = literal[start : start + length]
+            continue
+        literal = b""
         starts = [0, *accumulate([each[2] for each in ranges])]
         for start, length, destination in wanted.pop(number):
             index = bisect_right(starts, start) - 1
@@ -79,6 +85,7 @@ def rebuild(number: int, size: int, delta_of: Callable[[int], tuple[Sequence[Ran
                 index += 1
                 count = min(length, starts[index] - start)
                 if source == LITERAL:
+                    literal = literal or literal_of(number)
                     result[destination : destination + count] = literal[offset : offset + count]
                 elif source < number:
                     wanted.setdefault(source, []).append((offset, count, destination))

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from .codec import Codec
+from .deltas import Range
 from .entries import CHECKPOINT, PART, Blob, Entry, Record, body_of, decode
 from .segments import RECORD_OVERHEAD, Segment
 
@@ -42,7 +43,7 @@ class Fetched:
         newest = next(it for it in reversed(heads) if it["kind"] == CHECKPOINT and it.get("ns", "") == namespace)
         # Writes may precede their checkpoint, so a record is skipped only if another one confirms its id.
         older = {each["parent"] for each in heads if "parent" in each} - {newest["id"], newest.get("parent")}
-        segment = Segment(self.thread, self._start, directory)
+        segment = _Excerpt(self.thread, self._start, directory)
         segment.blobs = blobs = _Blobs(entries, heads)
         segment.known = dict(self._known)
         owners = {blobs.owners[number]["at"] for number, _ in newest.get("values", {}).values()}
@@ -63,6 +64,7 @@ class _Blobs(dict[int, Blob]):
     def __init__(self, entries: Sequence[Entry], heads: Sequence[Entry]):
         self._entries = entries
         self.owners = {blob[0]: head for head in heads for blob in head["blobs"]}
+        self.ranges: dict[int, Sequence[Range]] = {blob[0]: blob[3] for head in heads for blob in head["blobs"]}
 
     def __missing__(self, number: int) -> Blob:
         head = self.owners[number]
@@ -72,6 +74,15 @@ class _Blobs(dict[int, Blob]):
                 break
             offset += blob[-1]
         return Blob._make((*blob[:-1], body_of(_with_parts(self._entries, head))[offset : offset + blob[-1]]))
+
+
+class _Excerpt(Segment):
+    """Follows ranges without decoding bodies, since most deltas of a chain contribute no literal bytes."""
+
+    blobs: _Blobs
+
+    def _ranges(self, number: int) -> Sequence[Range]:
+        return self.blobs.ranges[number]
 
 
 def _with_parts(entries: Sequence[Entry], head: Entry) -> Sequence[Entry]:

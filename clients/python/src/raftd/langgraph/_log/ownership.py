@@ -12,6 +12,7 @@ from .._steps import Steps, answer_to
 
 KEYS_ONLY = (Forbidden, InvalidRequest, NotFound, WrongAddress)
 """What a read of logs raises if the token, a proxy or an old cluster offers only keys."""
+_RUN_NAME = re.compile("([0-9a-f]{16})?")
 
 
 class ForeignLog(Conflict):
@@ -28,7 +29,7 @@ class ForeignLog(Conflict):
 def is_thread(state: Mapping[str, Any] | None, last: Sequence[Any] = ()) -> bool:
     """`last` has the data of the last entry. Either is enough, since a program may have changed the other."""
     match (state or {}).get("writer"), last:
-        case [str(run), int()], _ if re.fullmatch("([0-9a-f]{16})?", run):
+        case [str(run), int()], _ if _RUN_NAME.fullmatch(run):
             return True
         case _, [{"kind": str(), "at": int(), "check": int(), "body": str()}]:
             return True

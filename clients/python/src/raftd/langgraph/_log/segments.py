@@ -129,16 +129,19 @@ class Segment:
         blob = self.blobs[number]
         known = dict(list(self.known.values()))
 
-        def delta_of(source: int) -> tuple[Sequence[deltas.Range], bytes]:
+        def ranges_of(source: int) -> Sequence[deltas.Range]:
+            return () if source in known else self._ranges(source)
+
+        def literal_of(source: int) -> bytes:
             if source in known:
-                return (), known[source]
+                return known[source]
             each = self.blobs[source]
-            return each.ranges, (data if each is blob else codec.decrypt(each.cipher, each.data))[4:]
+            return (data if each is blob else codec.decrypt(each.cipher, each.data))[4:]
 
         if (content := known.get(number)) is None:
             data = codec.decrypt(blob.cipher, blob.data)
             try:
-                content = deltas.rebuild(number, blob.size, delta_of) if blob.ranges else data[4:]
+                content = deltas.rebuild(number, blob.size, ranges_of, literal_of) if blob.ranges else data[4:]
             except LookupError:
                 content = None
             if content is None or checksum(content) != data[:4]:
@@ -146,6 +149,9 @@ class Segment:
         if channel is not None:
             self.known[channel] = number, content
         return blob.format, content
+
+    def _ranges(self, number: int) -> Sequence[deltas.Range]:
+        return self.blobs[number].ranges
 
 
 def damaged(thread: str, problem: str) -> RaftdError:
