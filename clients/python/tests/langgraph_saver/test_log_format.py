@@ -69,19 +69,29 @@ def test_a_turn_adds_a_constant(kind, random):
     assert chat(RaftdSaver(client, serde=serde)).get_state(on()).values == state
 
 
-def test_segments_bound_a_read_and_repeat_at_most_a_third(random):
+def test_segments_bound_a_read_and_repeat_at_most_a_half(random):
     saver = RaftdSaver(client := MemoryClient())
     document = random.randbytes(100_000)
     places = [config()]
     for number in range(300):
         values = {"document": (1, document), "value": (number, random.randbytes(10_000))}
         places.append(saver.put(places[-1], versioned(f"{number:03}", **values), {}, {"value": number}))
-    assert len(bodies(client)) < 300 * 10_400 * 4 / 3 + len(document)
+    assert len(bodies(client)) < 300 * 10_400 * 3 / 2 + len(document)
     for place in (config(), places[1], places[150], config(checkpoint="absent"), config(namespace="absent")):
         client.bytes_read = 0
         saved = RaftdSaver(client).get_tuple(place)
         assert client.bytes_read < client.size / 3
         assert "absent" in str(place) or saved.checkpoint["channel_values"]["document"] == document
+
+
+@pytest.mark.extended
+def test_a_cold_load_of_a_chat_skips_its_first_turns(random):
+    graph = chat(RaftdSaver(client := MemoryClient()), lambda: random.randbytes(400).hex())
+    for _ in range(70):
+        state = graph.invoke({"messages": [("user", random.randbytes(100).hex())]}, on(), durability="sync")
+    client.bytes_read = 0
+    assert chat(RaftdSaver(client)).get_state(on()).values == state
+    assert client.bytes_read < client.size / 2
 
 
 def test_a_cold_load_takes_three_reads_and_decodes_no_delta_that_adds_nothing(monkeypatch, random):

@@ -23,8 +23,9 @@ from .entries import (
 )
 
 SMALLEST_SEGMENT = 256 * 1024
-GROWTH = 4
-"""A segment is at least so many times what the next one stores again, so repetition adds at most a third."""
+GROWTH = 3
+"""A segment is at least so many times what the next one stores again, so repetition adds at most a half. A chat's
+entries are 3.5 times its messages at 1 KB a turn, so with 4 it would never begin a second segment."""
 RECORD_OVERHEAD = 256
 LARGE_WRITES = 512
 """Writes of this size are a source for the channel value that results from them."""
