@@ -92,6 +92,7 @@ extension Replica {
         if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
         if let obstruction = confirmation.obstruction(leader: raft.leader, now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
+        if let reason = discovery.unreadiness(discoveryView) { return reason }
         return isUnknownToOthers ? "it has not reported its release to the other members yet" : nil
     }
 

@@ -122,14 +122,21 @@ final class Installation {
         try require(false, "not all members serve after \(event)")
     }
 
-    /// The node serves from its start, and is ready.
+    /// The node serves from its start. It is ready unless one of its listed nodes runs.
     func requireServiceAlone(at place: Int) throws {
         for _ in 0..<2 {
             let answer = try simulation.ask(.put("own", "v"), at: place)
             guard case .outcome = answer else { return try require(false, "a separate cluster rejects: \(answer)") }
             simulation.run(forMilliseconds: 2_000)
         }
-        try require(simulation.isReady(place), "a node serves, but is not ready")
+        let listed =
+            switch flags[place] {
+            case .neither: [Int]()
+            case .peers(let others): others
+            case .join(let target): [target]
+            }
+        let isStray = listed.contains { $0 != place && nodes[$0].replica != nil }
+        try require(simulation.isReady(place) != isStray, "a lone node has the wrong readiness")
     }
 
     func requireWrites(after event: String) throws {

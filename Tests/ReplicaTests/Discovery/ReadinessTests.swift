@@ -18,6 +18,7 @@ import Tiers
         case renamed = "--node-id"
         case checking = "is asking its listed peers"
         case apart = "counts n3 as a member"
+        case stray = "Each cluster accepts writes"
         case restarting = "is restarting"
         case removed = "was removed"
         case suspended = "suspended"
@@ -41,7 +42,7 @@ import Tiers
                 []
             case .forming, .leaderless, .obstructed: [.staleRead]
             case .lostEntries, .lagging, .justStarted, .diskFull: [.staleRead, .write]
-            case .unpublished, .unpromoted, .uncompacted: [.staleRead, .read, .write]
+            case .stray, .unpublished, .unpromoted, .uncompacted: [.staleRead, .read, .write]
             case .corrupt: [.write]
             }
         }
@@ -51,7 +52,7 @@ import Tiers
 
     @Test(.slow, arguments: Reason.allCases) func aNodeThatIsNotReadyGivesNoWrongResult(reason: Reason) throws {
         let simulation = try Simulation.loneNodes(3)
-        if ![.forming, .joining, .provisional, .restarting].contains(reason) {
+        if ![.forming, .joining, .provisional, .restarting, .stray].contains(reason) {
             for place in 1...2 { try simulation.change(.join(simulation.nodes[place]), at: 0) }
             try simulation.awaitMembers(["n1", "n2", "n3"], at: 2)
         }
@@ -68,6 +69,8 @@ import Tiers
             if case .failed? = simulation.answers[id] { false } else { true }
         }
         #expect(Set(served.map(\.0)) == reason.served)
+        // It has a cluster of its own.
+        guard reason != .stray else { return }
         if reason.served.contains(.write) { #expect(try simulation.get("new", at: 0) == "value") }
         if case .value(let read)? = simulation.answers[ids[1]] { #expect(read?.value == Array("value".utf8)) }
     }
@@ -112,6 +115,10 @@ import Tiers
         case .checking, .apart:
             try simulation.forceRecovery(of: 2)
             node.peers = nil
+        case .stray:
+            try simulation.put("own", "value", at: 2)
+            simulation.kill(2)
+            node.joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)
         case .restarting:
             node.diskHangsUntil = simulation.now.advanced(byMilliseconds: 5_000)
             simulation.deliver(.administer(.join(node), id: 1), to: 0, boot: simulation.nodes[0].boot)

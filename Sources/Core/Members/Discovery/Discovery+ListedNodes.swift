@@ -37,6 +37,9 @@ extension Discovery {
             isAlone: view.hasNeverGrown)
     }
 
+    /// A cluster of one beside a listed cluster may be a stray, which a load balancer must not use.
+    public func unreadiness(_ view: View) -> String? { view.hasNeverGrown ? otherClusters(view)?.message : nil }
+
     func otherMembers(_ view: View) -> [Member] {
         view.configuration.members.filter { $0.instance != identity.instance }
     }
