@@ -5,11 +5,22 @@ import Testing
 @testable import API
 
 @Suite struct EntityTagTests {
-    private func tags(_ lines: String...) throws -> EntityTags? { try EntityTags(lines, header: "If-Match") }
+    private func tags(_ lines: String...) throws -> EntityTags? {
+        try EntityTags(lines.map { ArraySlice($0.utf8) }, header: "If-Match")
+    }
 
     private func strong(_ revision: UInt64?) -> EntityTags.Tag { EntityTags.Tag(isWeak: false, revision: revision) }
 
     private func weak(_ revision: UInt64?) -> EntityTags.Tag { EntityTags.Tag(isWeak: true, revision: revision) }
+
+    @Test(arguments: [
+        "\"7\"", "\"0\"", "\"07\"", "\"\"", "\"", "7", "W/\"7\"", "\"7\",\"8\"", "\"18446744073709551616\"",
+    ])
+    func theShortcutAgreesWithTheParser(line: String) {
+        let revision = EntityTags.strongRevision(ArraySlice(line.utf8))
+        #expect((revision != nil) == ["\"7\"", "\"0\""].contains(line))
+        if let revision { #expect((try? tags(line)) == .list([strong(revision)])) }
+    }
 
     @Test func noHeaderIsNoCondition() throws {
         #expect(try EntityTags([], header: "If-Match") == nil)
@@ -58,15 +69,15 @@ import Testing
         "*, \"1\"", "\"1\", *", "**", "\"1\", 2",
     ])
     func whatIsNoListIsRefused(line: String) throws {
-        let response = try refusal { _ = try EntityTags([line], header: "If-None-Match") }
+        let response = try refusal { _ = try EntityTags([ArraySlice(line.utf8)], header: "If-None-Match") }
         #expect(response.status == .badRequest)
         #expect(try response.errorCode() == "invalid_precondition")
         #expect(response.text.contains("If-None-Match"))
     }
 
     @Test func aStarBesideAnotherLineIsRefused() throws {
-        #expect(try refusal { _ = try EntityTags(["*", "\"1\""], header: "If-Match") }.status == .badRequest)
-        #expect(try EntityTags(["*", "*"], header: "If-Match") == .any)
+        #expect(try refusal { _ = try tags("*", "\"1\"") }.status == .badRequest)
+        #expect(try tags("*", "*") == .any)
     }
 
     @Test func weakComparisonLooksAtTheRevisionAlone() throws {

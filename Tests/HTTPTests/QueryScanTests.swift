@@ -2,6 +2,12 @@ import HTTP
 import Testing
 
 @Suite struct QueryScanTests {
+    @Test func escapesDoNotMoveTheOtherParameters() {
+        let query = QueryParameters(Array("?a%3D=%26+&&b&c=d=".utf8).dropFirst())
+        let pairs = query?.parameters.map { [$0.name, $0.value].map { String(decoding: $0, as: UTF8.self) } }
+        #expect(pairs == [["a=", "& "], ["b", ""], ["c", "d="]])
+    }
+
     /// All queries of up to four pieces.
     @Test func theScanAgreesWithTheParser() {
         let pieces = ["name", "n", "ame", "%6E", "%", "%2", "&", "=", "%26", "%3D", "+"].map { Array($0.utf8) }

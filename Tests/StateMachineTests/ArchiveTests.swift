@@ -21,7 +21,7 @@ private struct ArchivedStore {
     }
 
     static func digest(_ bytes: [UInt8]) -> ContentDigest {
-        let hash = StateHash.sessionEntry(bytes, index: 0)
+        let hash = StateHash.sessionEntry(bytes[...], index: 0)
         var writer = ByteWriter()
         writer.append(hash.high, hash.low, 0, 0)
         guard let digest = ContentDigest(bytes: writer.bytes) else { preconditionFailure("four words are 32 bytes") }

@@ -17,7 +17,8 @@ import Testing
             }
             for (place, size) in sizes.enumerated() {
                 let entry = [UInt8](repeating: UInt8(truncatingIfNeeded: model.count), count: size)
-                packed.append(entry, following: sizes.dropFirst(place + 1).reduce(0, +))
+                let following = sizes.dropFirst(place + 1).reduce(0, +)
+                packed.append(count: entry.count, following: following) { $0.append(entry.span) }
                 model.append(entry)
             }
             if Bool.random(using: &random) { packed.releaseSpareCapacity() }

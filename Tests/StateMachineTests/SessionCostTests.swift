@@ -41,7 +41,8 @@ struct SessionCostTests {
         var chunks = SessionChunks()
         for byte: UInt8 in [1, 2] {
             let chunk = SessionLog.Chunk(first: 255)
-            chunk.append([byte], hash: .zero)
+            chunk.append(count: 1) { $0.append(byte) }
+            chunk.hash = .zero
             #expect(chunks.add(chunk) === chunk && !chunks.hasSeveralOwners(chunk))
         }
     }

@@ -251,9 +251,9 @@ struct SessionLogTests {
                 // Now and then one that closes its chunk.
                 let length = random.next() % 200 == 0 ? 70_000 : Int(random.next() % 40)
                 let entry = Self.entry("h\(step)", code: String(repeating: "c", count: length))
-                #expect(
-                    logs[place].log.append(entry.encode(timestamp: 7)).index
-                        == logs[place].first + UInt64(logs[place].model.count), "seed \(seed)")
+                let encoded = entry.encode(timestamp: 7)
+                let index = logs[place].log.append(count: encoded.count, following: 0) { $0.append(encoded.span) }.index
+                #expect(index == logs[place].first + UInt64(logs[place].model.count), "seed \(seed)")
                 logs[place].model.append(entry)
             }
             guard step % 100 == 0 else { continue }

@@ -88,8 +88,15 @@ public struct ByteReader: Sendable {
 
     /// Reads an unsigned LEB128 integer.
     /// - Throws: ``Failure/malformed(_:)`` if it is longer than its shortest form or exceeds 64 bits.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func readVarint() throws(Failure) -> UInt64 {
+        guard position < bytes.endIndex, bytes[position] < 0x80 else { return try readLongVarint() }
+        defer { position &+= 1 }
+        return UInt64(bytes[position])
+    }
+
+    @usableFromInline
+    mutating func readLongVarint() throws(Failure) -> UInt64 {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         var next = position

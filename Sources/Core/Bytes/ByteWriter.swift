@@ -33,10 +33,11 @@ public struct ByteWriter: Sendable {
     /// Appends four integers at once, which takes little longer than one.
     @inlinable
     public mutating func append(_ first: UInt64, _ second: UInt64, _ third: UInt64, _ fourth: UInt64) {
-        let all = (first.littleEndian, second.littleEndian, third.littleEndian, fourth.littleEndian)
-        // Safe: the pointer covers a local value and does not leave the closure.
-        unsafe withUnsafeBytes(of: all) { raw in
-            unsafe bytes.append(contentsOf: raw)
+        bytes.append(atMost: 32) { output in
+            output.append(word: first)
+            output.append(word: second)
+            output.append(word: third)
+            output.append(word: fourth)
         }
     }
 
@@ -44,14 +45,7 @@ public struct ByteWriter: Sendable {
     @inlinable
     public mutating func appendVarint(_ value: UInt64) {
         guard value >= 0x80 else { return bytes.append(UInt8(truncatingIfNeeded: value)) }
-        bytes.append(addingCapacity: (70 - value.leadingZeroBitCount) / 7) { output in
-            var rest: UInt64 = value
-            while rest >= 0x80 {
-                output.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-                rest >>= 7
-            }
-            output.append(UInt8(truncatingIfNeeded: rest))
-        }
+        bytes.append(atMost: value.varintByteCount) { $0.appendVarint(value) }
     }
 
     /// Appends the bytes as they are.
@@ -80,23 +74,22 @@ public struct ByteWriter: Sendable {
 
     /// Appends the count as a varint, then the bytes.
     @inlinable
-    public mutating func appendLengthPrefixed(_ more: [UInt8]) {
-        appendVarint(UInt64(more.count))
-        bytes.append(contentsOf: more)
-    }
+    public mutating func appendLengthPrefixed(_ more: [UInt8]) { appendLengthPrefixed(more.span) }
 
     /// Appends the count as a varint, then the bytes.
     @inlinable
-    public mutating func appendLengthPrefixed(_ more: ArraySlice<UInt8>) {
-        appendVarint(UInt64(more.count))
-        bytes.append(contentsOf: more)
+    public mutating func appendLengthPrefixed(_ more: ArraySlice<UInt8>) { appendLengthPrefixed(more.span) }
+
+    @usableFromInline
+    mutating func appendLengthPrefixed(_ more: Span<UInt8>) {
+        bytes.append(atMost: UInt64(more.count).varintByteCount + more.count) { $0.appendLengthPrefixed(more) }
     }
 
     /// Appends the count of UTF-8 bytes as a varint, then the UTF-8.
     @inlinable
     public mutating func appendLengthPrefixed(_ text: String) {
-        appendVarint(UInt64(text.utf8.count))
-        bytes.append(contentsOf: text.utf8)
+        let utf8 = text.utf8
+        appendLengthPrefixed(utf8.span)
     }
 
     /// Appends zeros until `count` is a multiple of `alignment`.

@@ -19,17 +19,13 @@ public enum Hex {
     }
 
     /// Appends the least significant digits of a number, at most 16.
-    public static func append(_ value: UInt64, digitCount: Int, to text: inout [UInt8]) {
-        let all = (digits(of: value >> 32), digits(of: value & 0xFFFF_FFFF))
-        // Safe: the pointer covers a local value and does not leave the closure.
-        unsafe withUnsafeBytes(of: all) { raw in
-            unsafe text.append(contentsOf: UnsafeRawBufferPointer(rebasing: raw[(16 - digitCount)...]))
-        }
+    static func append(_ value: UInt64, digitCount: Int, to text: inout [UInt8]) {
+        text.append(atMost: digitCount) { $0.appendHex(value, digitCount: digitCount) }
     }
 
     /// The eight digits of a 32-bit number, in the order of memory.
-    @inline(__always)
-    private static func digits(of half: UInt64) -> UInt64 {
+    @inlinable @inline(__always)
+    static func digits(of half: UInt64) -> UInt64 {
         let ones: UInt64 = 0x0101_0101_0101_0101
         var nibbles = (half | half << 16) & 0x0000_FFFF_0000_FFFF
         nibbles = (nibbles | nibbles << 8) & 0x00FF_00FF_00FF_00FF

@@ -96,9 +96,6 @@ extension String {
     fileprivate func hasBytes(of other: String) -> Bool {
         guard utf8.count == other.utf8.count else { return false }
         let (left, right) = (utf8, other.utf8)
-        let mine = left.span
-        let theirs = right.span
-        for index in mine.indices where mine[index] != theirs[index] { return false }
-        return true
+        return left.span.equals(right.span)
     }
 }

@@ -74,9 +74,11 @@ public struct JSONParser {
         }
     }
 
-    private mutating func parseWord(_ word: StaticString, as value: JSONValue) throws(Failure) -> JSONValue {
-        let text = word.description.utf8
-        guard bytes[position...].starts(with: text) else { throw failure("unexpected character") }
+    private mutating func parseWord(_ word: String, as value: JSONValue) throws(Failure) -> JSONValue {
+        let text = word.utf8
+        guard bytes.span.extracting(position...).extracting(first: text.count).equals(text.span) else {
+            throw failure("unexpected character")
+        }
         position += text.count
         return value
     }
@@ -96,10 +98,14 @@ public struct JSONParser {
         return result
     }
 
+    /// True in the outer two levels. Deeper containers may be many, and reserve no memory ahead.
+    private var isNearRoot: Bool { maxDepth - depthLeft <= 2 }
+
     /// The elements and the closing bracket.
     private mutating func parseArray() throws(Failure) -> [JSONValue] {
         var elements: [JSONValue] = []
         if consume(UInt8(ascii: "]")) { return elements }
+        if isNearRoot { elements.reserveCapacity(4) }
         while true {
             elements.append(try parseValue())
             skipWhiteSpace()
@@ -114,6 +120,7 @@ public struct JSONParser {
         var members: [JSONObject.Member] = []
         var keys = JSONKeySet()
         if consume(UInt8(ascii: "}")) { return JSONObject() }
+        if isNearRoot { members.reserveCapacity(4) }
         while true {
             let keyOffset = position
             guard peek == UInt8(ascii: "\"") else { throw failure("expected a quoted key") }
@@ -163,7 +170,7 @@ extension JSONParser {
         let start = position
         skipPlain()
         if consume(UInt8(ascii: "\"")) {
-            return try text(bytes[start..<position - 1], from: opening)
+            return try text(bytes.span.extracting(start..<position - 1), from: opening)
         }
         var content = Array(bytes[start..<position])
         while !consume(UInt8(ascii: "\"")) {
@@ -172,13 +179,13 @@ extension JSONParser {
             skipPlain()
             content.append(contentsOf: bytes[runStart..<position])
         }
-        return try text(content[...], from: opening)
+        return try text(content.span, from: opening)
     }
 
     /// Passes over bytes that stand for themselves.
     private mutating func skipPlain() { position = bytes.span.endOfPlainJSON(from: position) }
 
-    private func text(_ content: ArraySlice<UInt8>, from opening: Int) throws(Failure) -> String {
+    private func text(_ content: Span<UInt8>, from opening: Int) throws(Failure) -> String {
         guard let text = UTF8Text.string(content) else {
             throw Failure(offset: opening, reason: "a string is not valid UTF-8")
         }

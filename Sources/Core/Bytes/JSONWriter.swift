@@ -71,9 +71,21 @@ public struct JSONWriter: Sendable {
     public mutating func key(_ key: String) {
         precondition(innermost == .object, "the key \(key) stands outside an object")
         precondition(state != .afterKey, "the key \(key) follows a key without a value")
-        if state == .afterValue { bytes.append(UInt8(ascii: ",")) }
-        appendQuoted(key.utf8.span)
-        bytes.append(UInt8(ascii: ":"))
+        appendQuoted(key.utf8.span, afterComma: state == .afterValue, beforeColon: true)
+        state = .afterKey
+    }
+
+    /// The same in a third of the time, for a constant that needs no escapes.
+    public mutating func key(constant key: StaticString) {
+        precondition(innermost == .object && state != .afterKey, "a key stands outside an object, or after a key")
+        assert(Array("\(key)".utf8).span.endOfPlainJSON(from: 0) == key.utf8CodeUnitCount, "\(key) needs escapes")
+        let needsComma = state == .afterValue
+        bytes.append(atMost: key.utf8CodeUnitCount + 4) { output in
+            if needsComma { output.append(",") }
+            output.append("\"")
+            output.append(key)
+            output.append("\":")
+        }
         state = .afterKey
     }
 
@@ -112,9 +124,7 @@ public struct JSONWriter: Sendable {
     /// Writes a Unix time as ``UTCTime/text(milliseconds:)`` does.
     public mutating func value(unixMilliseconds: UInt64) {
         beforeValue()
-        bytes.append(UInt8(ascii: "\""))
-        UTCTime.append(milliseconds: unixMilliseconds, to: &bytes)
-        bytes.append(UInt8(ascii: "\""))
+        UTCTime.append(milliseconds: unixMilliseconds, isQuoted: true, to: &bytes)
     }
 
     /// Writes a whole number.
@@ -150,7 +160,7 @@ public struct JSONWriter: Sendable {
     public mutating func value(_ payload: ArraySlice<UInt8>, isText: Bool) {
         guard !isText else { return value(utf8: payload) }
         beforeValue()
-        bytes.append(contentsOf: payload)
+        bytes.append(atMost: payload.count) { $0.append(payload.span) }
     }
 
     // MARK: - Order of calls
@@ -185,45 +195,41 @@ public struct JSONWriter: Sendable {
 
     private mutating func literal(_ text: String) {
         beforeValue()
-        bytes.append(contentsOf: text.utf8)
+        bytes.append(atMost: text.utf8.count) { $0.append(utf8: text) }
     }
 
     private mutating func appendDecimal(_ value: UInt64) {
-        guard value >= 10 else { return bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: value)) }
-        var digitCount = 2
-        var rest = value / 100
-        while rest > 0 {
-            digitCount += 1
-            rest /= 10
-        }
-        var text = ShortText()
-        text.append(value, digitCount: digitCount)
-        text.write(to: &bytes)
+        let digitCount = value.decimalDigitCount
+        bytes.append(atMost: digitCount) { $0.appendDecimal(value, digitCount: digitCount) }
     }
 
-    private mutating func appendQuoted(_ text: Span<UInt8>) {
+    private mutating func appendQuoted(_ text: Span<UInt8>, afterComma: Bool = false, beforeColon: Bool = false) {
+        let plain = text.extracting(first: text.endOfPlainJSON(from: 0))
+        let isWhole = plain.count == text.count
+        bytes.append(atMost: plain.count + (beforeColon ? 4 : 2)) { output in
+            if afterComma { output.append(",") }
+            output.append("\"")
+            output.append(plain)
+            if isWhole { output.append("\"") }
+            if isWhole, beforeColon { output.append(":") }
+        }
+        guard !isWhole else { return }
+        bytes.appendJSONEscaped(text.extracting(droppingFirst: plain.count))
         bytes.append(UInt8(ascii: "\""))
-        bytes.appendJSONEscaped(text)
-        bytes.append(UInt8(ascii: "\""))
+        if beforeColon { bytes.append(UInt8(ascii: ":")) }
     }
 }
 
 extension [UInt8] {
     /// Appends UTF-8 with the escapes that a JSON string must have and no others (RFC 8259 section 7).
-    mutating func appendJSONEscaped(_ text: Span<UInt8>) {
+    @inline(never)
+    fileprivate mutating func appendJSONEscaped(_ text: Span<UInt8>) {
         var start = 0
         while start < text.count {
             let end = text.endOfPlainJSON(from: start)
-            if start < end { append(text, from: start, to: end) }
+            if start < end { append(atMost: end - start) { $0.append(text.extracting(start..<end)) } }
             if end < text.count { appendJSONEscape(of: text[end]) }
             start = end + 1
-        }
-    }
-
-    private mutating func append(_ text: Span<UInt8>, from start: Int, to end: Int) {
-        // Safe: the pointer does not leave the closure, and the slice checks its bounds.
-        unsafe text.withUnsafeBufferPointer { buffer in
-            unsafe append(contentsOf: UnsafeBufferPointer(rebasing: buffer[start..<end]))
         }
     }
 

@@ -11,22 +11,24 @@ public enum UTCTime {
     }
 
     /// Appends ``text(milliseconds:)``.
-    static func append(milliseconds: UInt64, to text: inout [UInt8]) {
+    static func append(milliseconds: UInt64, isQuoted: Bool = false, to text: inout [UInt8]) {
         let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
-        if year > 9999 { text += String(year / 10_000).utf8 }
-        var short = ShortText()
-        @inline(__always) func add(_ number: UInt64, digitCount: Int, _ separator: Unicode.Scalar) {
-            short.append(number, digitCount: digitCount)
-            short.append(UInt8(ascii: separator))
+        if year > 9999 { text += ((isQuoted ? "\"" : "") + String(year / 10_000)).utf8 }
+        /// Two digits and the character after them.
+        @inline(__always) func field(_ number: UInt64, _ next: Unicode.Scalar = "\0") -> UInt64 {
+            0x3030 | number / 10 | (number % 10) << 8 | UInt64(next.value) << 16
         }
-        add(year, digitCount: 4, "-")
-        add(month, digitCount: 2, "-")
-        add(day, digitCount: 2, "T")
-        add(milliseconds / 3_600_000 % 24, digitCount: 2, ":")
-        add(milliseconds / 60_000 % 60, digitCount: 2, ":")
-        add(milliseconds / 1000 % 60, digitCount: 2, ".")
-        add(milliseconds % 1000, digitCount: 3, "Z")
-        short.write(to: &text)
+        let (seconds, fraction) = (milliseconds / 1000 % secondsADay, milliseconds % 1000)
+        let date: UInt64 = field(year / 100 % 100) | field(year % 100, "-") << 16 | field(month, "-") << 40
+        let time: UInt64 = field(day, "T") | field(seconds / 3600, ":") << 24 | field(seconds / 60 % 60) << 48
+        let rest: UInt64 = field(seconds % 60, ".") | (0x30 | fraction / 100) << 24 | field(fraction % 100, "Z") << 32
+        text.append(atMost: 26) { output in
+            if isQuoted, year <= 9999 { output.append("\"") }
+            output.append(word: date)
+            output.append(word: time)
+            output.append(word: UInt64(UInt8(ascii: ":")) | rest << 8)
+            if isQuoted { output.append("\"") }
+        }
     }
 
     /// The form of HTTP's `Date` (RFC 9110, section 5.6.7), such as `Fri, 02 Jan 2026 03:04:05 GMT`.

@@ -25,9 +25,11 @@ public enum UTF8Text {
     /// The text that the bytes spell, or nil if they are not well-formed UTF-8.
     ///
     /// The same as `String(validating:as:)`, without the generic metadata that costs more than a short text.
-    public static func string(_ bytes: ArraySlice<UInt8>) -> String? {
+    public static func string(_ bytes: ArraySlice<UInt8>) -> String? { string(bytes.span) }
+
+    static func string(_ bytes: Span<UInt8>) -> String? {
         do {
-            return String(copying: try UTF8Span(validating: bytes.span))
+            return String(copying: try UTF8Span(validating: bytes))
         } catch {
             // As above.
             return nil

@@ -101,17 +101,17 @@ extension StateMachine {
                 return .session(.stageMismatch(count: nil))
             }
         }
-        let rejection = sizeRejection(of: command) { log in
-            let removed =
-                log.size(from: write.truncation ?? .max, in: sessionLogs.archive) + (found?.state.byteCount ?? 0)
+        if command.sizeLimit != nil {
             let added = write.messages.reduce(state.byteCount + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
-            return log.size - removed + added
+            let (truncation, growth) = (write.truncation ?? .max, added - (found?.state.byteCount ?? 0))
+            let rejection = sizeRejection(of: command) {
+                $0.size - $0.size(from: truncation, in: sessionLogs.archive) + growth
+            }
+            if let rejection { return rejection }
         }
-        if let rejection { return rejection }
         // Afterwards, so that its blocks never lack a reference.
-        defer {
-            if let staged = write.staged { sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive) }
-        }
+        let stageID = write.staged?.id
+        defer { if let stageID { sessionStages.remove(stageID, of: name, archive: &sessionLogs.archive) } }
         if !write.keys.isEmpty {
             // discarded: puts and deletes without comparisons cannot fail
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)

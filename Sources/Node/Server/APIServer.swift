@@ -363,14 +363,14 @@ final class APIServer {
         case .usage: try reportUsage(request, handle)
         case .mcp:
             guard let mcp else { throw routes.notFound(request.http) }
-            try mcp.handle(request.http, by: try request.leasedCaller(), handle)
+            try mcp.handle(request.http, by: request.leasedCaller(), handle)
         case .sse:
             guard let sse else { throw routes.notFound(request.http) }
-            try sse.open(request.http, by: try request.leasedCaller(), handle)
+            try sse.open(request.http, by: request.leasedCaller(), handle)
         case .message:
             guard let sse else { throw routes.notFound(request.http) }
-            try sse.takeMessage(request.http, by: try request.leasedCaller(), handle)
-        case .relayedMessage: takeRelayed(try RelayedMessage(request.http), by: try request.leasedCaller(), handle)
+            try sse.takeMessage(request.http, by: request.leasedCaller(), handle)
+        case .relayedMessage: takeRelayed(try RelayedMessage(request.http), by: request.leasedCaller(), handle)
         case .peer(let path):
             let message = try path.message(in: request.http)
             try authenticator.check(message.header.sender, against: handle.client)

@@ -57,7 +57,9 @@ final class SSETransport {
         else {
             throw RelayedMessage.unknownSession
         }
-        if let lease = caller.lease, session.connection.caller.lease.map({ $0 != lease }) ?? true {
+        let opener = session.connection.caller
+        let hasOtherLease = caller.lease.map { lease in opener.lease.map { $0 != lease } ?? true } ?? false
+        if hasOtherLease || caller.hasInvalidLease && !opener.hasInvalidLease {
             throw .badRequest(
                 "invalid_lease", "send the same lease header with GET /sse, or give the tool's argument `if_lease`")
         }

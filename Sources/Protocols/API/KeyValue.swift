@@ -12,7 +12,7 @@ enum KeyValue {
     static func get(_ request: APIRequest) throws(APIError) -> APICall {
         let key = try key(request)
         let question = ClientRequest.Body.read(.get(key: key), try request.consistency())
-        guard let tags = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match") else {
+        guard let tags = try EntityTags(request.http.headers.allBytes("if-none-match"), header: "If-None-Match") else {
             return APICall(question) { value($0, of: key) }
         }
         return APICall(question) { answer in

@@ -43,21 +43,23 @@ extension Route {
 
     private func checkContentRange(of request: HTTPRequest) throws(APIError) {
         let whole = "bytes 0-\(request.body.count - 1)/\(request.body.count)"
-        guard request.headers.all("content-range").contains(where: { $0.lowercased() != whole }) else { return }
+        let ranges = request.headers.all("content-range").map { $0.lowercased() }
+        guard ranges.contains(where: { $0 != whole && ($0 != "bytes */0" || !request.body.isEmpty) }) else { return }
         throw .badRequest(
             "invalid_request",
             "\(summary(of: request)) cannot write a part, and changed nothing: send the whole body without Content-Range"
         )
     }
 
-    /// Clients' libraries send bodies such as `{}`, or repeat the path and the query there.
+    /// Clients' libraries send bodies such as `{}`, or repeat the path and the query there, as JSON or as a form.
     private func checkUnusedBody(of request: APIRequest) throws(APIError) {
         let body = request.http.body
         if body.count <= Self.maximumUnusedBytes {
             if body.allSatisfy({ $0 <= 0x20 }) || body[...] == request.http.query { return }
-            // discarded: a body that is not JSON is rejected below
-            let value = try? SavedText.json(body, maxDepth: 4, maxValues: .max)
-            if let value, value.object?.members.allSatisfy(request.implies) ?? [.null, "", []].contains(value) {
+            // discarded: a body that is not JSON may be a form
+            if let value = try? SavedText.json(body, maxDepth: 4, maxValues: .max) {
+                if value.object?.members.allSatisfy(request.implies) ?? [.null, "", []].contains(value) { return }
+            } else if let form = QueryParameters(body[...]), form.parameters.allSatisfy(request.implies) {
                 return
             }
         }
@@ -89,11 +91,20 @@ extension BodyDigests {
 }
 
 extension APIRequest {
-    /// True if a field of the body is null, or repeats the path or the query.
     fileprivate func implies(_ field: JSONObject.Member) -> Bool {
-        let value = field.value.string.map { Array($0.utf8) } ?? field.value.encoded
+        field.value.isNull || implies(field.key, field.value.string.map { Array($0.utf8) } ?? field.value.encoded)
+    }
+
+    fileprivate func implies(_ field: QueryParameters.Parameter) -> Bool {
+        implies(String(decoding: field.name, as: UTF8.self), Array(field.value))
+    }
+
+    /// True if a field of the body repeats the path or the query, or is a note that cannot change the request.
+    private func implies(_ field: String, _ value: [UInt8]) -> Bool {
         let name = chosenPart.map(RequestTarget.percentDecoded) ?? parameters.first("name")
-        let isName = ["key", "name", "session", "heap"].contains(field.key) && value == name
-        return field.value.isNull || isName || value == parameters.first(field.key)
+        let isName = ["key", "name", "session", "heap", "id"].contains(field) || field.hasSuffix("_id")
+        // A lease's token identifies its owner.
+        let isNote = ["reason", "comment"].contains(field) || field == "owner" && parameters.first("token") != nil
+        return isNote || isName && value == name || value == parameters.first(field)
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 public import Diagnostics
 public import HTTP
 public import Raft
@@ -136,7 +137,7 @@ public final class Route: Sendable {
 ///
 /// `/v1/sessions/{name}/entries` has a name without slashes. It may also be in the query (`/v1/sessions/entries?name=…`), for names that a
 /// proxy would rewrite. In `/v1/kv/{key...}` the key is all that follows. `/mcp[/]` may end in a slash.
-public struct PathPattern: Sendable, ExpressibleByStringLiteral {
+public final class PathPattern: Sendable, ExpressibleByStringLiteral {
     enum Part {
         case none
         case optionalSlash
@@ -167,22 +168,24 @@ public struct PathPattern: Sendable, ExpressibleByStringLiteral {
 
     /// True if the request's path matches.
     func matches(_ request: HTTPRequest) -> Bool {
-        let path = request.path
-        guard path.starts(with: part == .segment ? head.dropLast() : head[...]) else { return false }
+        let (slice, head) = (request.path, head)
+        let path = slice.span
+        // With the name in the query, the slash before it is absent.
+        let fixed = head.span.extracting(droppingLast: part == .segment ? 1 : 0)
+        guard path.extracting(first: fixed.count).equals(fixed) else { return false }
+        let rest = path.extracting(droppingFirst: fixed.count)
         switch part {
-        case .none: return path.count == head.count
+        case .none: return rest.isEmpty
         case .rest: return true
-        case .optionalSlash:
-            return path.count == head.count || path.count == head.count + 1 && path.last == UInt8(ascii: "/")
+        case .optionalSlash: return rest.isEmpty || rest.count == 1 && rest[0] == UInt8(ascii: "/")
         case .segment:
+            let tail = tail
+            guard rest.extracting(last: tail.count).equals(tail.span) else { return false }
+            let segment = rest.extracting(droppingLast: tail.count)
             // The query is read last: it may be long.
-            if request.query != nil, path.dropFirst(head.count - 1).elementsEqual(tail), isNamed(in: request) {
-                return true
-            }
-            let rest = path.dropFirst(head.count)
-            return path.count >= head.count + tail.count && path[path.startIndex + head.count - 1] == UInt8(ascii: "/")
-                && rest.suffix(tail.count).elementsEqual(tail)
-                && !rest.dropLast(tail.count).contains(UInt8(ascii: "/")) && !isNamed(in: request)
+            guard !segment.isEmpty else { return isNamed(in: request) }
+            return segment[0] == UInt8(ascii: "/") && segment.firstIndex(of: UInt8(ascii: "/"), from: 1) == nil
+                && !isNamed(in: request)
         }
     }
 

@@ -8,6 +8,8 @@ public struct Routes: Sendable {
     private static let administrationBytes = 16 << 10
 
     private let routes: [Route]
+    /// By the raw value of a method: the places of the routes that take it.
+    private let places: [[Int]]
     private let origins: OriginValidator
     /// False on the cluster port: no page administers a cluster.
     private let isOpenToPages: Bool
@@ -25,7 +27,9 @@ public struct Routes: Sendable {
         of port: Route.Ports, origins: OriginValidator, maxValueSize: Int,
         maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max, clusterAddress: String? = nil
     ) {
-        routes = Routes.all.filter { $0.ports.contains(port) }
+        let routes = Routes.all.filter { $0.ports.contains(port) }
+        self.routes = routes
+        places = HTTPMethod.allCases.map { method in routes.indices.filter { routes[$0].takes(method) } }
         isOpenToPages = port == .client
         self.origins = origins
         self.maxValueSize = maxValueSize
@@ -41,7 +45,7 @@ public struct Routes: Sendable {
         if isOpenToPages { policy.responseHeaders = origins.sharingHeaders(for: request) }
         // Without a route for the method, another one of the path applies; `admit` then answers 405.
         guard
-            let place = routes.firstIndex(where: { $0.takes(request.method) && $0.path.matches(request) })
+            let place = places[request.method.rawValue].first(where: { routes[$0].path.matches(request) })
                 ?? routes.firstIndex(where: { $0.path.matches(request) })
         else {
             policy.bodyRefusal = notFound(request).parseError
@@ -134,13 +138,15 @@ public struct Routes: Sendable {
         }
         // A bit for each known parameter, and one for `name`.
         var seen: UInt64 = 0
-        for parameter in given.parameters {
+        for index in 0..<given.count {
+            let parameter = given[index]
             let name = String(decoding: parameter.name, as: UTF8.self)
             // Clients add such ones, to pass by caches.
             if parameter.name.first == UInt8(ascii: "_") { continue }
             let isName = route.path.part == .segment && name == "name"
             if let place = isName ? known.count : known.firstIndex(where: { $0.name == name }) {
-                if seen >> place & 1 == 1, isName || !known[place].mayRepeat, given.first(name) != parameter.value {
+                if seen >> place & 1 == 1, isName || !known[place].mayRepeat, given.firstSlice(name) != parameter.value
+                {
                     throw .badRequest(
                         "invalid_query", "the query has different values for `\(name)`: send one request for each")
                 }

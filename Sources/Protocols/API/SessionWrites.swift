@@ -110,7 +110,7 @@ public enum SessionWrites {
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
         let condition = try request.ifMatch()
         // discarded: released programs may send a malformed value, which matches no revision
-        switch try? EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match") {
+        switch try? EntityTags(request.http.headers.allBytes("if-none-match"), header: "If-None-Match") {
         case nil: return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
         case .any: return try write(.deleteIf(try request.putCondition()), request, "")
         case let excluded?: return try delete(request, if: condition, unless: excluded)

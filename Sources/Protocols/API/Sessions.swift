@@ -88,6 +88,8 @@ enum Sessions {
                 json.pair("next_index", summary?.indexes.upperBound ?? 0)
                 if withState { json.pair(state: summary?.state) }
             }
+            // The store's revision follows.
+            response.headers.reserveCapacity(2)
             response.headers.append(HTTPHeader("Raftd-First-Index", String(summary?.indexes.lowerBound ?? 0)))
             return response
         }

@@ -20,7 +20,7 @@ enum Status {
             json.pair("log_length", status.lastLogIndex)
             json.list("peers", members.filter { $0.nodeID != status.nodeID }.map(\.address))
             json.pair("peer_addrs") { json in
-                for member in members { if let nodeID = member.nodeID { json.pair(nodeID, member.address) } }
+                for member in members { if let nodeID = member.nodeID { json.pair(named: nodeID, member.address) } }
             }
             json.list("learners", members.filter(\.isLearner).map(\.name))
             json.list("promoting", members.filter(\.isToBePromoted).map(\.name))
@@ -30,7 +30,7 @@ enum Status {
             json.pair("snapshot_index", status.snapshotIndex)
             json.pair("fault_tolerance", UInt64(status.faultTolerance))
             json.pair("client_addrs") { json in
-                for (nodeID, address) in node.clientAddresses { json.pair(nodeID, address) }
+                for (nodeID, address) in node.clientAddresses { json.pair(named: nodeID, address) }
             }
             json.pair("removed", status.isRemoved)
             json.pair("not_ready", optional: status.isReady ? nil : status.reason)

@@ -21,9 +21,9 @@ public struct UsageRequest: Sendable {
             json.pair("size", UInt64(state.contentBytes))
             json.pair("staged", UInt64(state.stagedBytes))
             json.pair("uncompacted_history", UInt64(state.uncompactedHistoryBytes))
-            for (name, usage) in [("sessions", sessions), ("keys", keys), ("heaps", heaps)] {
-                json.pair(name) { Self.write(usage, to: &$0) }
-            }
+            json.pair("sessions") { Self.write(sessions, to: &$0) }
+            json.pair("keys") { Self.write(keys, to: &$0) }
+            json.pair("heaps") { Self.write(heaps, to: &$0) }
         }
         return .json(.ok, body)
     }

@@ -90,14 +90,18 @@ public enum PeerCodec {
     // MARK: The envelope
 
     private static func append(_ header: PeerHeader, kind: UInt8, to writer: inout ByteWriter) {
-        writer.append(bytes: magic)
-        writer.append(protocolVersion)
-        writer.append(kind)
-        writer.append(header.clusterID)
-        writer.append(header.sender.instance)
-        writer.append(text: header.sender.nodeID, maximum: maximumNodeIDSize)
-        writer.append(header.recipient)
-        writer.append(header.term)
+        let nodeID = header.sender.nodeID.utf8
+        precondition(1...maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
+        writer.bytes.append(atMost: maximumMetadataSize) { output in
+            output.append(magic.span)
+            output.append(protocolVersion)
+            output.append(kind)
+            output.append(header.clusterID)
+            output.append(header.sender.instance)
+            output.appendLengthPrefixed(nodeID.span)
+            output.append(header.recipient)
+            output.append(word: header.term)
+        }
     }
 
     private static func readHeader(from reader: inout FieldReader) throws(Failure) -> PeerHeader {
@@ -161,5 +165,13 @@ public enum PeerCodec {
     static func append(_ byteStrings: [[UInt8]], to writer: inout ByteWriter) {
         writer.append(count: byteStrings.count, maximum: maximumCommands)
         for bytes in byteStrings { writer.appendLengthPrefixed(bytes) }
+    }
+}
+
+extension ByteOutput {
+    @inline(__always)
+    fileprivate mutating func append(_ id: RandomID) {
+        append(word: id.high)
+        append(word: id.low)
     }
 }

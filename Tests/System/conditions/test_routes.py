@@ -178,7 +178,7 @@ def test_an_unused_body_is_rejected_only_if_it_adds_something(member, writes):
     for operation in (each for each in writes if "requestBody" not in each.document):
         world = World(member)
         before = world.state()
-        for body in (b'{"dry_run": true}', b"keys=old", b'{"name": "other"}'):
+        for body in (b'{"dry_run": true}', b"keys=old", b'{"name": "other"}', b'{"user_id": "other"}', b"reason=a&b=c"):
             status, text = operation.send(world, body=body)
             assert status == 400 and "invalid_body" in text, (operation.path, body)
         assert world.state() == before

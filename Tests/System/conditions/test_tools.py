@@ -45,6 +45,7 @@ def conditions(tool, world):
     yield {"If-Match": '"999999999"'}, {"If-Match": f'"{current}"'}
     yield {"If-None-Match": "*"}, {"If-Match": "*"}
     yield {"If-Lease": world.lost}, {"If-Lease": world.held}
+    yield {"If-Lease": "${UNSET}"}, {"if_lease": world.held}
     yield {"End-Lease": world.lost}, {"End-Lease": world.held}
     yield {"If-Lease": world.lost, "if_lease": world.held}, {"If-Lease": world.held, "if_lease": world.held}
 
@@ -103,5 +104,6 @@ def test_the_lease_of_an_sse_stream_guards_messages_to_any_node(new_cluster):
             for body in (message("initialize", HELLO), put):
                 assert send(other.client_port, "POST", endpoint, body, [("If-Lease", lease)])[0] == 202
                 next(events)
-            assert send(other.client_port, "POST", endpoint, put, [("If-Lease", another)])[0] == 400
+            for header in (another, "malformed"):
+                assert send(other.client_port, "POST", endpoint, put, [("If-Lease", header)])[0] == 400
         assert holder.get(f"/v1/kv/{world.name}").text == value

@@ -74,7 +74,7 @@ struct PackWriter {
             var hash = StateHash.zero
             let entries: [ArchivedBlock.Entry] = zip(copy.indexes, copy.entries).map { index, encoded in
                 guard !encoded.isEmpty else { return .erased }
-                hash += .sessionEntry(Array(encoded), index: index)
+                hash += .sessionEntry(encoded, index: index)
                 let head = SessionSummary.Latest(ofEncoded: encoded)
                 return .init(byteCount: encoded.count, timestamp: head.timestamp, outputHeap: head.outputHeap)
             }

@@ -67,11 +67,15 @@ struct Counted<Element: ByteEncodable>: ByteEncodable {
 
 extension ByteReader {
     /// Reads a byte that is 0 or 1.
+    @inline(__always)
     mutating func readFlag() throws(Failure) -> Bool {
         let byte = try readUInt8()
-        guard byte <= 1 else { throw .malformed("a flag is \(byte), not 0 or 1") }
+        guard byte <= 1 else { throw Self.failure(ofFlag: byte) }
         return byte == 1
     }
+
+    @inline(never)
+    private static func failure(ofFlag byte: UInt8) -> Failure { .malformed("a flag is \(byte), not 0 or 1") }
 
     /// Reads how many elements of at least `minimumSize` bytes follow: a count that the remaining bytes cannot hold is refused before
     /// anything is allocated for it.

@@ -76,10 +76,13 @@ struct ElementHasher {
     }
 
     /// Takes bytes, with their number: what follows is not mistaken for more of them.
-    mutating func add(_ bytes: [UInt8]) {
+    @inline(__always)
+    mutating func add(_ bytes: [UInt8]) { add(bytes.span) }
+
+    mutating func add(_ bytes: Span<UInt8>) {
         add(UInt64(bytes.count))
         // Safe: a `UInt8` has no padding, and `raw` does not outlive `bytes`.
-        let raw = unsafe bytes.span.bytes
+        let raw = unsafe bytes.bytes
         let count = bytes.count
         guard count >= 16 else { return addShort(raw) }
         var offset = 0

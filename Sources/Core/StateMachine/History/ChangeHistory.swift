@@ -36,16 +36,19 @@ struct ChangeHistory: Sendable {
     /// Adds a change of a session log or a heap.
     /// - Precondition: it comes after all that are here.
     mutating func append(_ change: ResourceChange) {
-        let key = [change.resource.kind.rawValue] + change.resource.name
-        let kind = [change.kind.rawValue]
+        var key: [UInt8] = []
+        key.append(atMost: 1 + change.resource.name.count) { output in
+            output.append(change.resource.kind.rawValue)
+            output.append(change.resource.name.span)
+        }
         var value = ByteWriter(reserving: 16)
-        value.append(bytes: kind)
-        change.detail?.encode(into: &value)
+        value.append(change.kind.rawValue)
         // Older releases keep no details: they neither count for the hash nor for the limits.
-        let hash = StateHash.entry(key, kind, revision: change.position.revision)
+        let hash = StateHash.entry(key, value.bytes, revision: change.position.revision)
+        change.detail?.encode(into: &value)
         resources.append(
             change.position, key: key, value: value.bytes, hash: .put(hash, number: change.position.number),
-            byteCount: kind.count)
+            byteCount: 1)
     }
 
     /// Drops what is too much, as ``EventHistory/trim(keeping:)``.

@@ -129,16 +129,22 @@ extension Transaction: ByteEncodable {
     init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
         var compare: [Comparison] = []
         for _ in 0..<(try reader.readCount(minimumSize: 3)) { compare.append(try Comparison(reading: &reader)) }
-        var branches: [[TransactionOperation]] = [[], []]
-        for branch in branches.indices {
-            for _ in 0..<(try reader.readCount(minimumSize: 3)) {
-                branches[branch].append(try TransactionOperation(reading: &reader))
-            }
+        let (then, otherwise) = (try Self.readBranch(from: &reader), try Self.readBranch(from: &reader))
+        func hasDuplicate(_ branch: [TransactionOperation]) -> Bool {
+            branch.count > 1 && Set(branch.map(\.key)).count < branch.count
         }
-        for branch in branches where branch.count > 1 && Set(branch.map(\.key)).count < branch.count {
+        guard !hasDuplicate(then), !hasDuplicate(otherwise) else {
             throw .malformed("a branch of a transaction names a key twice")
         }
-        self.init(compare: compare, then: branches[0], otherwise: branches[1])
+        self.init(compare: compare, then: then, otherwise: otherwise)
+    }
+
+    private static func readBranch(from reader: inout ByteReader) throws(ByteReader.Failure) -> [TransactionOperation] {
+        var branch: [TransactionOperation] = []
+        for _ in 0..<(try reader.readCount(minimumSize: 3)) {
+            branch.append(try TransactionOperation(reading: &reader))
+        }
+        return branch
     }
 }
 

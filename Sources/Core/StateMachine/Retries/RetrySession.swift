@@ -5,6 +5,8 @@ struct RetrySession: Sendable, Equatable {
     struct Answer: Sendable, Equatable {
         let sequence: UInt64
         let outcome: Outcome
+        /// Its part of ``RetrySession/answersHash``. Stored, since most outcomes must be encoded for it.
+        fileprivate let hash: StateHash
 
         /// Its place, with a little for growth.
         private static let overhead = 64
@@ -63,9 +65,9 @@ struct RetrySession: Sendable, Equatable {
         precondition(
             place == answers.count || answers[place].sequence != sequence, "request \(sequence) has its outcome already"
         )
-        let answer = Answer(sequence: sequence, outcome: outcome)
+        let answer = Answer(sequence: sequence, outcome: outcome, hash: hash(of: outcome, sequence: sequence))
         answerBytes += answer.byteCount
-        answersHash += hash(of: answer)
+        answersHash += answer.hash
         answers.insert(answer, at: place)
     }
 
@@ -78,7 +80,7 @@ struct RetrySession: Sendable, Equatable {
         let end = lowerBound(of: bound)
         for answer in answers[first..<end] {
             answerBytes -= answer.byteCount
-            answersHash -= hash(of: answer)
+            answersHash -= answer.hash
         }
         first = end
         if first * 2 >= answers.count {
@@ -116,11 +118,11 @@ extension RetrySession {
         return hasher.finish() + answersHash
     }
 
-    private func hash(of answer: Answer) -> StateHash {
+    private func hash(of outcome: Outcome, sequence: UInt64) -> StateHash {
         var hasher = ElementHasher(.answer)
         hasher.add(instance.high, instance.low)
-        hasher.add(boot, answer.sequence)
-        answer.outcome.add(to: &hasher)
+        hasher.add(boot, sequence)
+        outcome.add(to: &hasher)
         return hasher.finish()
     }
 }

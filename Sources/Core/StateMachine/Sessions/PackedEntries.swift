@@ -1,3 +1,5 @@
+import Bytes
+
 /// The encoded entries of a chunk, side by side in pieces of a few KiB.
 ///
 /// Only a small last piece is ever reallocated. If many logs each grew one buffer, the blocks that they outgrew would be
@@ -23,15 +25,16 @@ struct PackedEntries: Sendable, RandomAccessCollection {
         return pieces[Int(piece)][Int(start)..<Int(end)]
     }
 
+    /// Adds the entry of exactly `count` bytes that `write` writes.
     /// - Parameter following: the bytes of the entries that follow in the same write.
-    mutating func append(_ entry: [UInt8], following: Int) {
-        if pieces.last.map({ $0.capacity - $0.count < entry.count }) ?? true {
-            reserve(entry.count + Swift.min(following, Self.maximumReserve))
+    mutating func append(count: Int, following: Int, _ write: (inout ByteOutput) -> Void) {
+        if pieces.last.map({ $0.capacity - $0.count < count }) ?? true {
+            reserve(count + Swift.min(following, Self.maximumReserve))
         }
         let last: Int = pieces.count - 1
-        pieces[last] += entry
+        pieces[last].append(atMost: count, write)
         ends.append((UInt32(last), UInt32(pieces[last].count)))
-        byteCount += entry.count
+        byteCount += count
     }
 
     /// Frees what was reserved for entries that have not come.

@@ -22,7 +22,7 @@ extension SessionLog {
 
         let first: UInt64
         private var entries: PackedEntries
-        private(set) var hash: StateHash
+        var hash: StateHash
         /// True if it takes no more entries.
         private(set) var isClosed = false
 
@@ -54,12 +54,17 @@ extension SessionLog {
         /// - Complexity: O(bytes).
         func hasEntries(of other: Chunk) -> Bool { first == other.first && entries.elementsEqual(other.entries) }
 
-        /// - Parameter following: the bytes of the entries that follow in the same write.
-        func append(_ encoded: [UInt8], hash: StateHash, following: Int = 0) {
-            entries.append(encoded, following: following)
-            self.hash += hash
-            isClosed = Chunk.isLast(next - 1, byteCount: encoded.count)
+        /// See ``PackedEntries/append(count:following:_:)``.
+        /// - Returns: the hash of the entry.
+        @discardableResult
+        func append(count: Int, following: Int = 0, _ write: (inout ByteOutput) -> Void) -> StateHash {
+            let index = next
+            entries.append(count: count, following: following, write)
+            let added = StateHash.sessionEntry(self[index], index: index)
+            hash += added
+            isClosed = Chunk.isLast(index, byteCount: count)
             if isClosed { releaseSpareCapacity() }
+            return added
         }
 
         func releaseSpareCapacity() { entries.releaseSpareCapacity() }
@@ -71,8 +76,8 @@ extension SessionLog {
         func slice(_ indexes: Range<UInt64>) -> Chunk {
             let slice = Chunk(first: indexes.lowerBound)
             for index in indexes {
-                let encoded = Array(self[index])
-                slice.append(encoded, hash: .sessionEntry(encoded, index: index))
+                let encoded = self[index]
+                slice.append(count: encoded.count) { $0.append(encoded.span) }
             }
             return slice
         }

@@ -106,23 +106,27 @@ struct SessionLog: Sendable {
     }
 
     /// Adds an entry at the end.
-    /// - Parameters:
-    ///   - encoded: what ``SessionEntry/encode(timestamp:)`` made.
-    ///   - following: the bytes of the entries that follow in the same write.
-    /// - Returns: its index and its hash.
+    /// - Parameter encoded: what ``SessionEntry/encode(timestamp:)`` made.
+    mutating func append(_ encoded: [UInt8], following: Int = 0) {
+        append(count: encoded.count, following: following) { $0.append(encoded.span) }
+    }
+
+    /// See ``PackedEntries/append(count:following:_:)``.
+    /// - Returns: the index and the hash of the entry.
     /// - Complexity: O(bytes), and a copy of a chunk if another log shares it.
     @discardableResult
-    mutating func append(_ encoded: [UInt8], following: Int = 0) -> (index: UInt64, hash: StateHash) {
-        let hash = StateHash.sessionEntry(encoded, index: next)
+    mutating func append(
+        count: Int, following: Int, _ write: (inout ByteOutput) -> Void
+    ) -> (index: UInt64, hash: StateHash) {
         let last = chunks.count - 1
         if last < 0 || chunks[last].isClosed {
             chunks.append(Chunk(first: next))
         } else if !isKnownUniquelyReferenced(&chunks[last]) {
             chunks[last] = chunks[last].copy()
         }
-        chunks[chunks.count - 1].append(encoded, hash: hash, following: following)
+        let hash = chunks[chunks.count - 1].append(count: count, following: following, write)
         entriesHash += hash
-        entryBytes += encoded.count + Self.entryOverhead
+        entryBytes += count + Self.entryOverhead
         defer { next += 1 }
         return (next, hash)
     }
@@ -281,10 +285,10 @@ struct SessionLog: Sendable {
 
 extension StateHash {
     /// The hash of an entry at its place, whichever log it is in.
-    static func sessionEntry(_ encoded: [UInt8], index: UInt64) -> StateHash {
+    static func sessionEntry(_ encoded: ArraySlice<UInt8>, index: UInt64) -> StateHash {
         var hasher = ElementHasher(.logEntry)
         hasher.add(index)
-        hasher.add(encoded)
+        hasher.add(encoded.span)
         return hasher.finish()
     }
 

@@ -45,11 +45,14 @@ extension SessionLogs {
         isCreated: Bool, _ moment: SessionMoment, history: inout ChangeHistory
     ) -> SessionWritten {
         if isCreated { put(name, SessionLog(header: SessionHeader(at: moment))) }
+        // The closures would copy all of `write`.
+        let (truncation, messages, ttl) = (write.truncation, write.messages, write.ttl)
+        let (changedAt, binds) = (write.changedAt, write.binds)
         let written: SessionWritten? = change(name) { log, chunks in
             var header: SessionHeader = log.effectiveHeader
             if header.isImplied { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
             var details: [ChangeDetail] = []
-            if let index = write.truncation.map({ max($0, log.first) }), index < log.next {
+            if let index = truncation.map({ max($0, log.first) }), index < log.next {
                 for chunk in log.truncate(from: index) { chunks.remove(chunk) }
                 chunks.archive.exchange(log.clampSpans(in: chunks.archive))
                 (header.epoch, header.isTruncated) = (moment.revision, true)
@@ -65,19 +68,19 @@ extension SessionLogs {
                 log.append(stage: stage, sharing: &chunks)
                 if !stage.isEmpty { details.append(.entries(stage.indexes)) }
             }
-            log.append(write.messages, timestamp: moment.timestamp, sharing: &chunks) { appended in
+            log.append(messages, timestamp: moment.timestamp, sharing: &chunks) { appended in
                 // Tokens would evict every other change from the history within seconds.
-                if write.binds != true { details.append(appended) }
+                if binds != true { details.append(appended) }
             }
-            let needsEvent = details.isEmpty && (isCreated || write.changedAt != nil)
-            if state != header.state || write.ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
+            let needsEvent = details.isEmpty && (isCreated || changedAt != nil)
+            if state != header.state || ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
                 header.status = status
-                (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
+                (header.state, header.ttl) = (state, ttl ?? header.ttl)
                 details.append(.update)
             }
-            let isUnchanged = details.isEmpty && write.messages.isEmpty
+            let isUnchanged = details.isEmpty && messages.isEmpty
             if isUnchanged { header.renew(at: moment) } else { header.noteChange(at: moment) }
-            if let changedAt = write.changedAt {
+            if let changedAt {
                 header.changedAt = changedAt
                 header.lead = 0
             }

@@ -62,14 +62,13 @@ struct SessionLogs: Sendable {
             entryCount -= log.count
             tailBytes -= log.archivableTailBytes
             let deadline: UInt64 = log.effectiveHeader.deadline
-            defer {
-                ownBytes += SessionLogs.ownBytes(name, log)
-                hash += .sessionLog(name, log)
-                entryCount += log.count
-                tailBytes += log.archivableTailBytes
-                deadlines.move(name, from: deadline, to: log.effectiveHeader.deadline)
-            }
-            return body(&log, &chunks)
+            let result = body(&log, &chunks)
+            ownBytes += SessionLogs.ownBytes(name, log)
+            hash += .sessionLog(name, log)
+            entryCount += log.count
+            tailBytes += log.archivableTailBytes
+            deadlines.move(name, from: deadline, to: log.effectiveHeader.deadline)
+            return result
         }
     }
 
@@ -104,10 +103,17 @@ struct SessionLogs: Sendable {
 // Changes of a log that keep the shared chunks counted.
 extension SessionLog {
     /// - Returns: the entry, as the history refers to it.
-    mutating func append(_ encoded: [UInt8], following: Int = 0, sharing shared: inout SessionChunks) -> ChangeDetail {
-        let (index, hash): (UInt64, StateHash) = append(encoded, following: following)
-        if openChunk == nil { replaceChunk(at: chunks.count - 1, by: shared.add(chunks[chunks.count - 1])) }
+    private mutating func append(
+        count: Int, following: Int, sharing shared: inout SessionChunks, _ write: (inout ByteOutput) -> Void
+    ) -> ChangeDetail {
+        let (index, hash): (UInt64, StateHash) = append(count: count, following: following, write)
+        let last = chunks.count - 1
+        if chunks[last].isClosed { replaceChunk(at: last, by: shared.add(chunks[last])) }
         return .entry(index: index, hash: hash.low)
+    }
+
+    mutating func append(_ encoded: [UInt8], following: Int = 0, sharing shared: inout SessionChunks) -> ChangeDetail {
+        append(count: encoded.count, following: following, sharing: &shared) { $0.append(encoded.span) }
     }
 
     /// The same for all entries of one write.
@@ -119,20 +125,22 @@ extension SessionLog {
         }
     }
 
-    /// The same for messages, which are encoded in one buffer.
+    /// The same for messages, which are encoded in place.
     mutating func append(
         _ messages: [SessionMessage], timestamp: UInt64, sharing shared: inout SessionChunks,
         _ report: (ChangeDetail) -> Void
     ) {
         var following: Int = messages.reduce(0) { $0 + $1.storedCount }
-        var writer = ByteWriter()
         for message in messages {
-            writer.bytes.removeAll(keepingCapacity: true)
-            writer.bytes.reserveCapacity(message.storedCount)
-            writer.append(timestamp)
-            message.encode(into: &writer)
-            following -= writer.count
-            report(append(writer.bytes, following: following, sharing: &shared))
+            let (count, name, isOpaque) = (message.storedCount, message.id ?? [], message.isOpaque)
+            let id = name.span
+            let data = message.data.span
+            following -= count
+            let detail = append(count: count, following: following, sharing: &shared) { output in
+                output.append(word: timestamp)
+                SessionMessage.write(id: id, data: data, isOpaque: isOpaque, to: &output)
+            }
+            report(detail)
         }
     }
 

@@ -13,6 +13,7 @@ public struct SessionMessage: Sendable, Equatable {
     public let isOpaque: Bool
 
     public init(id: [UInt8]? = nil, data: [UInt8], isOpaque: Bool = false) {
+        precondition(id?.isEmpty != true, "the id of a message is empty")
         self.id = id
         self.data = data[...]
         self.isOpaque = isOpaque
@@ -24,16 +25,27 @@ public struct SessionMessage: Sendable, Equatable {
 // The bytes of a message: u8 2, opaque u8 (0 or 1), u8 (0: no id), id (length, bytes) if it is 1, data (length, bytes).
 extension SessionMessage: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
-        writer.append(Self.mark)
-        writer.append(flag: isOpaque)
-        writer.append(flag: id != nil)
-        if let id { writer.appendLengthPrefixed(id) }
-        writer.appendLengthPrefixed(data)
+        let (name, isOpaque) = (id ?? [], isOpaque)
+        let id = name.span
+        let data = data.span
+        writer.bytes.append(atMost: storedCount - 8) { Self.write(id: id, data: data, isOpaque: isOpaque, to: &$0) }
+    }
+
+    /// It takes the parts, because a closure would copy a message that it captures.
+    /// - Parameter id: empty if there is none.
+    @inline(__always)
+    static func write(id: Span<UInt8>, data: Span<UInt8>, isOpaque: Bool, to output: inout ByteOutput) {
+        output.append(mark)
+        output.append(isOpaque ? 1 : 0)
+        output.append(id.isEmpty ? 0 : 1)
+        if !id.isEmpty { output.appendLengthPrefixed(id) }
+        output.appendLengthPrefixed(data)
     }
 
     /// The size of ``encode(timestamp:)``.
+    @inline(__always)
     var storedCount: Int {
-        func prefixed(_ count: Int) -> Int { count + (70 - (count | 1).leadingZeroBitCount) / 7 }
+        func prefixed(_ count: Int) -> Int { count + UInt64(count).varintByteCount }
         return 11 + (id.map { prefixed($0.count) } ?? 0) + prefixed(data.count)
     }
 
@@ -56,6 +68,7 @@ extension SessionMessage: ByteEncodable {
 }
 
 extension ByteReader {
+    @inline(__always)
     mutating func readText(_ subject: StaticString, validates: Bool) throws(Failure) -> ArraySlice<UInt8> {
         let text = try readLengthPrefixedSlice(maxCount: remaining)
         guard !validates || UTF8Text.isValid(text) else { throw .malformed("\(subject) is not valid UTF-8") }

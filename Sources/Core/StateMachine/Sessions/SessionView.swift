@@ -4,9 +4,20 @@ public struct SessionView {
     private static let entryOverhead: Int = 64
 
     let log: SessionLog
-    let table: BlockTable
+    /// `nil` if the log has no archived entries, which saves a copy.
+    private let archive: BlockTable?
     let loaded: LoadedBlocks
-    public internal(set) var isWriterLost: Bool = false
+    public let isWriterLost: Bool
+
+    @inline(__always)
+    init(log: consuming SessionLog, table: borrowing BlockTable, loaded: LoadedBlocks, isWriterLost: Bool = false) {
+        archive = log.spans.isEmpty ? nil : copy table
+        self.log = log
+        self.loaded = loaded
+        self.isWriterLost = isWriterLost
+    }
+
+    var table: BlockTable { archive ?? BlockTable() }
 
     public var indexes: Range<UInt64> { log.indexes }
     public var epoch: UInt64 { log.epoch }
@@ -80,7 +91,7 @@ public struct SessionView {
         guard indexes.contains(index) else { return nil }
         let found = self[index]
         if epoch > SessionHeader.implied.epoch, epoch <= revision { return found }
-        return StateHash.sessionEntry(Array(found.encoded), index: index).low == hash ? found : nil
+        return StateHash.sessionEntry(found.encoded, index: index).low == hash ? found : nil
     }
 }
 

@@ -34,6 +34,7 @@ public struct SessionWrite: Sendable, Equatable {
     public init() {}
 
     /// True if it has fields that need disk format 8.
+    @inline(__always)
     var isExtended: Bool { staged != nil || binds != nil || closure != nil }
 
     /// The size of messages, state changes and keys, in bytes.

@@ -32,7 +32,7 @@ public struct DownloadCall {
         name = try request.name()
         question = .read(.withRevision(.heap(.heap(name))), try request.consistency())
         condition = try request.ifMatch()
-        known = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match")
+        known = try EntityTags(request.http.headers.allBytes("if-none-match"), header: "If-None-Match")
     }
 
     /// Judges conditions and range in the order of RFC 9110, section 13.2.2.

@@ -49,42 +49,48 @@ extension JSONWriter {
         endObject()
     }
 
-    public mutating func pair(_ name: String, _ text: String) {
+    public mutating func pair(_ name: StaticString, _ text: String) {
+        key(constant: name)
+        value(text)
+    }
+
+    /// For a name that is no constant.
+    mutating func pair(named name: String, _ text: String) {
         key(name)
         value(text)
     }
 
     /// - Parameter text: UTF-8.
-    public mutating func pair(_ name: String, utf8 text: [UInt8]) {
-        key(name)
+    public mutating func pair(_ name: StaticString, utf8 text: [UInt8]) {
+        key(constant: name)
         value(utf8: text)
     }
 
     /// - Parameter text: UTF-8; `nil` for null.
-    public mutating func pair(_ name: String, optional text: [UInt8]?) {
-        key(name)
+    public mutating func pair(_ name: StaticString, optional text: [UInt8]?) {
+        key(constant: name)
         if let text { value(utf8: text) } else { null() }
     }
 
     /// - Parameter text: `nil` for null.
-    public mutating func pair(_ name: String, optional text: String?) {
-        key(name)
+    public mutating func pair(_ name: StaticString, optional text: String?) {
+        key(constant: name)
         if let text { value(text) } else { null() }
     }
 
-    public mutating func pair(_ name: String, _ number: UInt64) {
-        key(name)
+    public mutating func pair(_ name: StaticString, _ number: UInt64) {
+        key(constant: name)
         value(number)
     }
 
-    public mutating func pair(_ name: String, _ flag: Bool) {
-        key(name)
+    public mutating func pair(_ name: StaticString, _ flag: Bool) {
+        key(constant: name)
         value(flag)
     }
 
     /// Writes a time in seconds.
-    public mutating func pair(_ name: String, milliseconds: UInt64) {
-        key(name)
+    public mutating func pair(_ name: StaticString, milliseconds: UInt64) {
+        key(constant: name)
         if milliseconds.isMultiple(of: 1000) {
             value(milliseconds / 1000)
         } else {
@@ -106,15 +112,18 @@ extension JSONWriter {
     }
 
     /// Writes an object under `name`, with the members that `write` writes.
-    public mutating func pair(_ name: String, object write: (inout JSONWriter) -> Void) {
-        key(name)
+    public mutating func pair(_ name: StaticString, object write: (inout JSONWriter) -> Void) {
+        key(constant: name)
         object(write)
     }
 
     /// Writes an object with a member for each tag.
-    public mutating func pair(_ name: String, _ tags: [HeapTag]) {
+    public mutating func pair(_ name: StaticString, _ tags: [HeapTag]) {
         pair(name) { json in
-            for tag in tags { json.pair(String(decoding: tag.key, as: UTF8.self), utf8: tag.value) }
+            for tag in tags {
+                json.key(String(decoding: tag.key, as: UTF8.self))
+                json.value(utf8: tag.value)
+            }
         }
     }
 
@@ -140,33 +149,34 @@ extension JSONWriter {
     /// Writes an array of objects.
     /// - Parameter write: writes the members of one object.
     public mutating func list<Element>(
-        _ name: String, _ elements: [Element], _ write: (Element, inout JSONWriter) -> Void
+        _ name: StaticString, _ elements: [Element], _ write: (Element, inout JSONWriter) -> Void
     ) {
-        key(name)
+        key(constant: name)
         beginArray()
         for element in elements { object { write(element, &$0) } }
         endArray()
     }
 
-    public mutating func list(_ name: String, _ texts: [String]) {
+    public mutating func list(_ name: StaticString, _ texts: [String]) {
         list(name, utf8: texts.map { Array($0.utf8) })
     }
 
     /// - Parameter texts: UTF-8.
-    public mutating func list(_ name: String, utf8 texts: [[UInt8]]) {
-        key(name)
+    public mutating func list(_ name: StaticString, utf8 texts: [[UInt8]]) {
+        key(constant: name)
         beginArray()
         for text in texts { value(utf8: text) }
         endArray()
     }
 
     /// Writes entries of a session log, each as an object with the members `fields`.
-    public mutating func list(_ name: String, entries: [LoggedSessionEntry], showing fields: SessionFields = .all) {
+    public mutating func list(_ name: StaticString, entries: [LoggedSessionEntry], showing fields: SessionFields = .all)
+    {
         list(name, entries) { fields.write($0, to: &$1) }
     }
 
     /// Heaps, each as an object of its name, its contents if they were asked for, and its tags.
-    public mutating func list(_ name: String, heaps: [HeapAnswer.Heap]) {
+    public mutating func list(_ name: StaticString, heaps: [HeapAnswer.Heap]) {
         list(name, heaps) { heap, json in
             json.pair("heap", utf8: heap.name)
             if let stored = heap.contents { json.pairs(of: stored) }

@@ -38,7 +38,7 @@ extension JSONWriter {
         pair("epoch", written.epoch)
         pair("next_index", written.next)
         pair("created", written.isCreated)
-        key("changed_at")
+        key(constant: "changed_at")
         value(unixMilliseconds: written.changedAt)
     }
 
@@ -66,14 +66,14 @@ extension JSONWriter {
     }
 
     /// Writes a value, or null.
-    mutating func pair<Value>(_ name: String, _ value: Value?, _ write: (Value, inout JSONWriter) -> Void) {
-        key(name)
+    mutating func pair<Value>(_ name: StaticString, _ value: Value?, _ write: (Value, inout JSONWriter) -> Void) {
+        key(constant: name)
         if let value { write(value, &self) } else { null() }
     }
 
-    private mutating func pair(_ name: String, optionalMilliseconds milliseconds: UInt64?) {
+    private mutating func pair(_ name: StaticString, optionalMilliseconds milliseconds: UInt64?) {
         if let milliseconds { return pair(name, milliseconds: milliseconds) }
-        key(name)
+        key(constant: name)
         null()
     }
 }

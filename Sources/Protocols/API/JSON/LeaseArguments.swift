@@ -50,7 +50,10 @@ extension LeaseClaim {
     /// Reads `NAME;TOKEN`, the name percent-encoded as in a path.
     /// - Parameter source: the name of the header or argument that has it.
     public init(_ source: String, _ text: String) throws(ArgumentFailure) {
-        let bytes = Array(text.utf8)
+        try self.init(source, utf8: ArraySlice(text.utf8))
+    }
+
+    init(_ source: String, utf8 bytes: ArraySlice<UInt8>) throws(ArgumentFailure) {
         guard let separator = bytes.firstIndex(of: UInt8(ascii: ";")),
             let name = RequestTarget.percentDecoded(bytes[..<separator]),
             let token = Decimal.number(utf8: bytes[(separator + 1)...])

@@ -41,19 +41,21 @@ public struct SessionFields: Sendable {
     /// Parses a comma-separated list such as `index,code`.
     /// - Throws: for an unknown field.
     public init(list: [UInt8]) throws(ArgumentFailure) {
-        let text = list.contains(UInt8(ascii: " ")) ? list.filter { $0 != UInt8(ascii: " ") } : list
+        let text = list.span.firstIndex(of: UInt8(ascii: " ")) == nil ? list : list.filter { $0 != UInt8(ascii: " ") }
         let names = Self.names
         var start = 0
         while start <= text.count {
-            let name = text[start...].prefix { $0 != UInt8(ascii: ",") }
-            guard let place = names.firstIndex(where: { $0.text.count == name.count && $0.text.elementsEqual(name) })
-            else {
+            let end = text.span.firstIndex(of: UInt8(ascii: ","), from: start) ?? text.count
+            let name = text.span.extracting(start..<end)
+            var bit: UInt16 = 0
+            for known in names where known.text.count == name.count && known.text.span.equals(name) { bit = known.bit }
+            guard bit != 0 else {
                 let known = Field.allCases.map(\.rawValue).joined(separator: ", ")
-                let shown = String(decoding: name, as: UTF8.self)
+                let shown = String(decoding: text[start..<end], as: UTF8.self)
                 throw ArgumentFailure("fields", "has the unknown field `\(shown)`; expected one of \(known)")
             }
-            bits |= names[place].bit
-            start += name.count + 1
+            bits |= bit
+            start = end + 1
         }
     }
 
@@ -89,7 +91,7 @@ public struct SessionFields: Sendable {
         }
         if shows(.id), let id = message.id { json.pair("id", utf8: id) }
         guard shows(.data) else { return }
-        json.key(message.isOpaque ? "data_text" : "data")
+        json.key(constant: message.isOpaque ? "data_text" : "data")
         payload(message.data, message.isOpaque, &json)
     }
 
@@ -102,19 +104,19 @@ public struct SessionFields: Sendable {
         if shows(.outputHeap) { json.pair("output_heap", utf8: step.outputHeap) }
         if shows(.outputFS) { json.pair("output_fs", optional: step.outputFS) }
         if shows(.code) {
-            json.key("code")
+            json.key(constant: "code")
             payload(step.code, true, &json)
         }
         writeTimestamp(of: logged, to: &json)
         // Most entries have none.
         guard shows(.meta), let meta = step.meta else { return }
-        json.key("meta")
+        json.key(constant: "meta")
         payload(meta, false, &json)
     }
 
     private func writeTimestamp(of logged: LoggedSessionEntry, to json: inout JSONWriter) {
         guard shows(.timestamp) else { return }
-        json.key("timestamp")
+        json.key(constant: "timestamp")
         json.value(unixMilliseconds: logged.timestamp)
     }
 }

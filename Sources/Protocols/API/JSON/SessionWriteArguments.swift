@@ -15,7 +15,9 @@ extension SessionWrite {
         if let value = arguments.value("staged") { staged = try StageReference(value) }
         changedAt = try arguments.value("changed_at")?.timestamp(named: "changed_at")
         guard changedAt == nil || staged != nil else { throw ArgumentFailure("changed_at", "needs `staged`") }
-        for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
+        let appended = try arguments.list("append", maximum: Self.maximumMessages)
+        messages.reserveCapacity(appended.count)
+        for (place, value) in appended.enumerated() {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }
         let maximumNames: Int = staged == nil ? Self.maximumStateChanges : Self.maximumStagedStateChanges

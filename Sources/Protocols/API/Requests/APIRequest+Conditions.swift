@@ -4,7 +4,10 @@ import StateMachine
 /// `If-Match` and `If-None-Match`, for keys and the contents of heaps. Each throws 400 for what its method does not take.
 extension APIRequest {
     func ifMatch() throws(APIError) -> Condition {
-        switch try EntityTags(http.headers.all("if-match"), header: "If-Match") {
+        if let revision = http.headers.only("if-match").flatMap(EntityTags.strongRevision) {
+            return .matchesAny(revisions: [revision])
+        }
+        switch try EntityTags(http.headers.allBytes("if-match"), header: "If-Match") {
         case .none: return .none
         case .any: return .exists
         case .list(let tags): return .matchesAny(revisions: tags.compactMap { $0.isWeak ? nil : $0.revision })
@@ -13,7 +16,7 @@ extension APIRequest {
 
     func putCondition() throws(APIError) -> Condition {
         let condition = try ifMatch()
-        guard let tags = try EntityTags(http.headers.all("if-none-match"), header: "If-None-Match") else {
+        guard let tags = try EntityTags(http.headers.allBytes("if-none-match"), header: "If-None-Match") else {
             return condition
         }
         guard case .any = tags, case .none = condition else {

@@ -25,23 +25,27 @@ extension APIRequest {
     }
 
     /// The caller for a transport of MCP, whose tools write under the request's lease.
-    public func leasedCaller() throws(APIError) -> Caller {
-        try lease().map { Caller(name: caller.name, caller.proof, caller.rules, lease: $0) } ?? caller
+    public func leasedCaller() -> Caller {
+        do {
+            return try lease().map { Caller(name: caller.name, caller.proof, caller.rules, lease: $0) } ?? caller
+        } catch {
+            return Caller(name: caller.name, caller.proof, caller.rules, hasInvalidLease: true)
+        }
     }
 
     func lease() throws(APIError) -> (claim: LeaseClaim, ends: Bool)? {
-        let (needed, ended) = (http.headers.first("if-lease"), http.headers.first("end-lease"))
+        let (needed, ended) = (http.headers.firstBytes("if-lease"), http.headers.firstBytes("end-lease"))
         guard let text = ended ?? needed else { return nil }
         guard needed == nil || ended == nil else {
             throw .badRequest(
                 "invalid_lease", "give either If-Lease or End-Lease, not both: End-Lease implies If-Lease")
         }
         let header = ended == nil ? "If-Lease" : "End-Lease"
-        guard http.headers.count(of: header) == 1 || http.headers.all(header).allSatisfy({ $0 == text }) else {
+        guard http.headers.count(of: header) == 1 || http.headers.allBytes(header).allSatisfy({ $0 == text }) else {
             throw .badRequest(
                 "invalid_lease", "\(header) has different values, but a write can depend on one lease only")
         }
-        return (try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, text) }, ended != nil)
+        return (try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, utf8: text) }, ended != nil)
     }
 
     /// An operation whose keys expire if the query says so: `ttl=SECONDS`, or `lease=NAME;TOKEN`.

@@ -36,7 +36,7 @@ public struct APIRequest: Sendable {
     /// The parameter `consistency`.
     /// - Throws: 400 for an unknown value.
     func consistency() throws(APIError) -> Consistency {
-        guard let value = parameters.first("consistency") else { return .linearizable }
+        guard let value = parameters.firstSlice("consistency") else { return .linearizable }
         switch String(decoding: value, as: UTF8.self) {
         case "linearizable": return .linearizable
         case "stale": return .stale
@@ -48,8 +48,8 @@ public struct APIRequest: Sendable {
     /// The parameter `limit`: the maximum number of items in a page.
     /// - Throws: 400 unless it is 1 to 1000.
     func limit() throws(APIError) -> Int {
-        guard let value = parameters.first("limit") else { return PageLimit.standard }
-        guard let limit = Decimal.number(String(decoding: value, as: UTF8.self)),
+        guard let value = parameters.firstSlice("limit") else { return PageLimit.standard }
+        guard let limit = Decimal.number(utf8: value),
             PageLimit.range.contains(Int(clamping: limit))
         else { throw .badRequest("invalid_query", "limit must be a number from 1 to \(PageLimit.range.upperBound)") }
         return Int(limit)
@@ -58,8 +58,8 @@ public struct APIRequest: Sendable {
     /// The numeric parameter `name`; `nil` if it is absent.
     /// - Throws: 400 if it is not a number.
     func number(_ name: String) throws(APIError) -> UInt64? {
-        guard let value = parameters.first(name) else { return nil }
-        guard let number = Decimal.number(String(decoding: value, as: UTF8.self)) else {
+        guard let value = parameters.firstSlice(name) else { return nil }
+        guard let number = Decimal.number(utf8: value) else {
             throw .badRequest("invalid_query", "\(name) must be a whole number")
         }
         return number
@@ -67,7 +67,7 @@ public struct APIRequest: Sendable {
 
     /// True or false; `nil` if the parameter is absent.
     func flag(_ name: String) throws(APIError) -> Bool? {
-        switch parameters.first(name).map({ String(decoding: $0, as: UTF8.self) }) {
+        switch parameters.firstSlice(name).map({ String(decoding: $0, as: UTF8.self) }) {
         case nil: return nil
         case "true": return true
         case "false": return false
@@ -78,7 +78,7 @@ public struct APIRequest: Sendable {
     /// The time `name`, from seconds to milliseconds; `nil` if it is absent.
     /// - Throws: 400 unless it is within `range`.
     func time(_ name: String, within range: ClosedRange<UInt64>) throws(APIError) -> UInt64? {
-        guard let value = parameters.first(name) else { return nil }
+        guard let value = parameters.firstSlice(name) else { return nil }
         let seconds = Double(String(decoding: value, as: UTF8.self)) ?? .nan
         guard seconds >= Double(range.lowerBound), seconds <= Double(range.upperBound) else {
             throw .badRequest(

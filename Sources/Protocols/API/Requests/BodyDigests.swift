@@ -21,7 +21,12 @@ public struct BodyDigests: Sendable {
                 continue
             }
             let size = algorithm == .sha256 ? 32 : 64
-            guard let digest = Base64.decode(String(text.dropFirst(name.count + 1))), digest.count == size else {
+            let value = String(text.dropFirst(name.count + 1))
+            // RFC 8941 makes the padding optional, and `sha256sum` prints hexadecimal digits.
+            let padded = value + String(repeating: "=", count: -value.utf8.count & 3)
+            guard let digest = value.utf8.count == 2 * size ? Hex.decode(value) : Base64.decode(padded),
+                digest.count == size
+            else {
                 throw .badRequest(
                     "invalid_digest",
                     "a digest must be \(algorithm.rawValue)=:BASE64:, with \(size) bytes between the colons")

@@ -24,9 +24,15 @@ public final class Caller: Sendable {
     public let rules: AccessRules
     /// The `If-Lease` or `End-Lease` of an MCP request.
     public let lease: (claim: LeaseClaim, ends: Bool)?
+    /// True if these headers are malformed or contradict each other. Only writes fail for that.
+    public let hasInvalidLease: Bool
 
-    public init(name: String, _ proof: Proof, _ rules: AccessRules, lease: (claim: LeaseClaim, ends: Bool)? = nil) {
+    public init(
+        name: String, _ proof: Proof, _ rules: AccessRules, lease: (claim: LeaseClaim, ends: Bool)? = nil,
+        hasInvalidLease: Bool = false
+    ) {
         self.lease = lease
+        self.hasInvalidLease = hasInvalidLease
         self.name = name
         self.proof = proof
         self.rules = rules

@@ -13,21 +13,28 @@ enum EntityTags: Equatable {
 
     /// Parses all header lines of one name; `nil` if there are none.
     /// - Throws: 400 if a line is not a list of entity tags.
-    init?(_ lines: [String], header: String) throws(APIError) {
+    init?(_ lines: [ArraySlice<UInt8>], header: String) throws(APIError) {
         guard !lines.isEmpty else { return nil }
-        let text = lines.count == 1 ? lines[0] : lines.joined(separator: ",")
-        if lines.allSatisfy({ $0.utf8.elementsEqual("*".utf8) }) {
+        if lines.allSatisfy({ $0.count == 1 && $0.first == UInt8(ascii: "*") }) {
             self = .any
             return
         }
-        var rest = Array(text.utf8)[...]
+        let list = lines.count == 1 ? lines[0] : ArraySlice(lines.joined(separator: [UInt8(ascii: ",")]))
+        var rest = list
         var tags: [Tag] = []
         while let tag = EntityTags.readTag(&rest) { tags.append(tag) }
         guard rest.isEmpty, !tags.isEmpty else {
+            let text = String(decoding: list, as: UTF8.self)
             throw .badRequest(
                 "invalid_precondition", "\(header) must be `*` or a list of quoted entity tags, not `\(text)`")
         }
         self = .list(tags)
+    }
+
+    /// The revision of a line that is exactly one of this server's tags, as clients send it.
+    static func strongRevision(_ line: ArraySlice<UInt8>) -> UInt64? {
+        guard line.count > 2, line.first == UInt8(ascii: "\""), line.last == line.first else { return nil }
+        return canonicalRevision(line[line.startIndex + 1..<line.endIndex - 1])
     }
 
     /// Weak comparison (RFC 9110, section 8.8.3.2).
@@ -41,7 +48,7 @@ enum EntityTags: Equatable {
     /// Removes one tag and the comma after it from `rest`; `nil` if there is none.
     private static func readTag(_ rest: inout ArraySlice<UInt8>) -> Tag? {
         var input = rest.drop { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") || $0 == UInt8(ascii: ",") }
-        let isWeak = input.starts(with: "W/".utf8)
+        let isWeak = input.first == UInt8(ascii: "W") && input.dropFirst().first == UInt8(ascii: "/")
         if isWeak { input = input.dropFirst(2) }
         guard input.first == UInt8(ascii: "\""), let end = input.dropFirst().firstIndex(of: UInt8(ascii: "\"")) else {
             if input.isEmpty { rest = input }

@@ -10,9 +10,11 @@ struct LogReader {
         case wait
         /// Load these blocks, and ask again.
         case load([ArchivedBlock])
-        case respond(HTTPResponse)
-        /// A part of the body; `head` comes with the first.
-        case write(head: HTTPResponse?, [UInt8], then: Rest)
+        indirect case respond(HTTPResponse)
+        /// The head and the first part of the body.
+        indirect case begin(HTTPResponse, [UInt8], then: Rest)
+        /// A further part of the body.
+        case write([UInt8], then: Rest)
     }
 
     enum Rest {
@@ -56,7 +58,7 @@ struct LogReader {
         }
         guard failedAt == nil else {
             return hasPassed(Self.failureDelay, since: failedAt)
-                ? .write(head: nil, [], then: .end(.incomplete)) : .wait
+                ? .write([], then: .end(.incomplete)) : .wait
         }
         guard let log = state.sessionView(request.name, loaded: loaded) else {
             wasAbsent = true
@@ -100,20 +102,20 @@ struct LogReader {
     /// Ends the response with an error. After a 503, the client resumes at another node.
     func fail(_ error: APIError) -> Step {
         guard hasHead else { return .respond(request.response(to: error)) }
-        guard failedAt == nil else { return .write(head: nil, [], then: .end(.incomplete)) }
-        guard batch == nil else { return .write(head: nil, [], then: .end(.aborted)) }
+        guard failedAt == nil else { return .write([], then: .end(.incomplete)) }
+        guard batch == nil else { return .write([], then: .end(.aborted)) }
         guard error.response.status != .serviceUnavailable else {
-            return .write(head: nil, ServerSentEvents.retry(afterMilliseconds: 1000), then: .end(.complete))
+            return .write(ServerSentEvents.retry(afterMilliseconds: 1000), then: .end(.complete))
         }
-        return .write(head: nil, ServerSentEvents.event("failed", data: error.response.body), then: .end(.incomplete))
+        return .write(ServerSentEvents.event("failed", data: error.response.body), then: .end(.incomplete))
     }
 
     /// The same, with ``failureDelay`` after a `failed` event.
     private mutating func fail(_ error: APIError, now: UInt64) -> Step {
         let step = fail(error)
-        guard case .write(_, let event, .end(.incomplete)) = step else { return step }
+        guard case .write(let event, .end(.incomplete)) = step else { return step }
         failedAt = now
-        return .write(head: nil, event, then: .wait)
+        return .write(event, then: .wait)
     }
 
     private func start(in log: SessionView, end: StreamOffset) -> StreamOffset {
@@ -130,10 +132,12 @@ struct LogReader {
         let isEvents = request.mode == .events
         var text: [UInt8] = []
         text.reserveCapacity(768)
-        if isEvents, batch == nil { text += "event: data\ndata: ".utf8 }
+        if isEvents, batch == nil { text.append(atMost: 18) { $0.append("event: data\ndata: ") } }
         let maxBytes = isEvents ? limits.stepBytes : limits.pageBytes
         let remaining =
-            batch.map { $0.current..<$0.indexes.upperBound } ?? log.page(from: start.next, maxBytes: maxBytes)
+            if let batch { batch.current..<batch.indexes.upperBound } else {
+                log.page(from: start.next, maxBytes: maxBytes)
+            }
         if let blocks = log.blocksToLoad(for: remaining) {
             releaseBlocks()
             return .load(blocks)
@@ -166,9 +170,9 @@ struct LogReader {
         return write(text, head: ServerSentEvents.head, then: rest)
     }
 
-    private mutating func write(_ text: [UInt8], head: HTTPResponse, then rest: Rest) -> Step {
+    private mutating func write(_ text: [UInt8], head: @autoclosure () -> HTTPResponse, then rest: Rest) -> Step {
         defer { hasHead = true }
-        return .write(head: hasHead ? nil : head, text, then: rest)
+        return hasHead ? .write(text, then: rest) : .begin(head(), text, then: rest)
     }
 }
 

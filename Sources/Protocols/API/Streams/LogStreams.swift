@@ -30,6 +30,13 @@ public final class LogStreams {
         }
     }
 
+    /// The readers of one log.
+    private final class Readers {
+        var streams: IdentitySet<Stream> = IdentitySet()
+        /// The applied index at which they were last woken.
+        var wokenAt: UInt64?
+    }
+
     /// At each tick, readers check their deadlines, their writer's lease, and whether their log has expired.
     private static let tickMilliseconds: UInt64 = 500
     private static let barrierMilliseconds: UInt64 = 1000
@@ -44,7 +51,7 @@ public final class LogStreams {
     private let limits: Limits
     private var streams: IdentitySet<Stream> = IdentitySet()
     /// Looked up, never iterated.
-    private var byName: [[UInt8]: IdentitySet<Stream>] = [:]
+    private var byName: [[UInt8]: Readers] = [:]
     /// New readers and those whose log has changed. They do not wait for the backlog.
     private var woken: FIFO<Stream> = FIFO()
     private var backlog: FIFO<Stream> = FIFO()
@@ -83,7 +90,9 @@ public final class LogStreams {
             environment.startTimer(everyMilliseconds: Self.tickMilliseconds) { [weak self] in self?.tick() }
         }
         streams.insert(stream)
-        byName[request.name, default: IdentitySet()].insert(stream)
+        let readers = byName[request.name] ?? Readers()
+        readers.streams.insert(stream)
+        byName[request.name] = readers
         confirm { [self] failure in
             guard stream.stage == .awaitingBarrier else { return }
             if let failure { return perform(stream.reader.fail(APIError(failure)), stream) }
@@ -108,7 +117,7 @@ public final class LogStreams {
         stream.reader.releaseBlocks()
         openCalls.close(stream.registration.take())
         let name = stream.reader.request.name
-        if byName[name]?.remove(stream) == true, byName[name]?.isEmpty == true { byName[name] = nil }
+        if let readers = byName[name], readers.streams.remove(stream), readers.streams.isEmpty { byName[name] = nil }
         if streams.isEmpty { environment.stopTimer() }
     }
 
@@ -119,12 +128,14 @@ public final class LogStreams {
     }
 
     private func wakeReaders(_ state: StateMachine) {
-        let changed = state.sessionLogs(changedAfter: lastApplied).map { names in
-            var seen = Set<[UInt8]>(minimumCapacity: names.count)
-            return names.compactMap { name in byName[name].flatMap { seen.insert(name).inserted ? $0 : nil } }
-        }
+        let changed = state.sessionLogs(changedAfter: lastApplied)
         lastApplied = state.lastApplied
-        for readers in changed ?? [streams] { for stream in readers.elements { Self.add(stream, to: &woken) } }
+        if changed == nil { for stream in streams.elements { Self.add(stream, to: &woken) } }
+        for name in changed ?? [] {
+            guard let readers = byName[name], readers.wokenAt != lastApplied else { continue }
+            readers.wokenAt = lastApplied
+            for stream in readers.streams.elements { Self.add(stream, to: &woken) }
+        }
         // In this turn, so that a token reaches its readers together with its writer's response.
         if !isScheduled, !woken.isEmpty { serve(state) }
     }
@@ -190,7 +201,7 @@ public final class LogStreams {
         return switch step {
         case .wait, .load: 1 << 10
         case .respond(let response): max(1 << 10, response.bodyByteCount)
-        case .write(_, let text, _): max(1 << 10, text.count)
+        case .begin(_, let text, _), .write(let text, _): max(1 << 10, text.count)
         }
     }
 
@@ -211,8 +222,10 @@ public final class LogStreams {
         case .respond(let response):
             close(stream)
             channel.respond(response)
-        case .write(let head, let text, let rest):
-            if let head { channel.begin(head) }
+        case .begin(let head, let text, let rest):
+            channel.begin(head)
+            perform(.write(text, then: rest), stream)
+        case .write(let text, let rest):
             channel.write(text)
             switch rest {
             case .more: Self.add(stream, to: &backlog)

@@ -4,14 +4,14 @@ import StateMachine
 
 /// The position of a reader after a batch of entries, as headers or as a `control` event.
 struct StreamControl {
-    private let offset: [UInt8]
+    private let offset: StreamOffset
     private let isUpToDate: Bool
     /// These two are reported only after the last entry.
     let closure: SessionClosure?
     let isWriterLost: Bool
 
     init(at position: StreamOffset, of log: SessionView) {
-        offset = position.utf8
+        offset = position
         isUpToDate = position.next == log.indexes.upperBound
         closure = isUpToDate ? log.closure : nil
         isWriterLost = isUpToDate && log.isWriterLost
@@ -20,7 +20,7 @@ struct StreamControl {
     /// - Parameter cursor: `nil` unless the request is a long poll.
     func headers(cursor: String?) -> [HTTPHeader] {
         var headers =
-            ServerSentEvents.head.headers + [HTTPHeader("Stream-Next-Offset", String(decoding: offset, as: UTF8.self))]
+            ServerSentEvents.head.headers + [HTTPHeader("Stream-Next-Offset", offset.description)]
         if let cursor {
             headers.append(HTTPHeader("Stream-Cursor", closure == nil ? cursor : StreamRequest.finalCursor))
         }
@@ -38,26 +38,37 @@ struct StreamControl {
     /// Ends a `data` event. It has its own id, since a client may disconnect before the `control` event.
     func appendDataID(to text: inout [UInt8]) { appendID(isLast: false, to: &text) }
 
+    /// - Parameter cursor: decimal digits.
     func appendEvent(cursor: String, to text: inout [UInt8]) {
-        text += "event: control\ndata: ".utf8
-        ServerSentEvents.appendJSON(to: &text) { json in json.object { write(cursor: cursor, to: &$0) } }
+        text.append(atMost: 192 + cursor.utf8.count) { output in
+            output.append("event: control\ndata: {\"streamNextOffset\":\"")
+            offset.write(to: &output)
+            output.append("\"")
+            if isUpToDate { output.append(#","upToDate":true"#) }
+            if isWriterLost { output.append(#","writerLost":true"#) }
+            if let closure {
+                output.append(#","streamClosed":true"#)
+                if closure.isStopped { output.append(#","stopped":true"#) }
+            } else {
+                output.append(#","streamCursor":""#)
+                output.append(utf8: cursor)
+                output.append("\"")
+            }
+        }
+        if let reason = closure?.reason {
+            text += #","closeReason":"#.utf8
+            ServerSentEvents.appendJSON(to: &text) { $0.value(utf8: reason) }
+        }
+        text.append(UInt8(ascii: "}"))
         appendID(isLast: closure != nil, to: &text)
     }
 
-    private func write(cursor: String, to json: inout JSONWriter) {
-        json.pair("streamNextOffset", utf8: offset)
-        if isUpToDate { json.pair("upToDate", true) }
-        if isWriterLost { json.pair("writerLost", true) }
-        guard let closure else { return json.pair("streamCursor", cursor) }
-        json.pair("streamClosed", true)
-        if closure.isStopped { json.pair("stopped", true) }
-        if let reason = closure.reason { json.pair("closeReason", utf8: reason) }
-    }
-
     private func appendID(isLast: Bool, to text: inout [UInt8]) {
-        text += "\nid: ".utf8
-        text += offset
-        if isLast { text += StreamOffset.endSuffix.utf8 }
-        text += "\n\n".utf8
+        text.append(atMost: StreamOffset.byteCount + 11) { output in
+            output.append("\nid: ")
+            offset.write(to: &output)
+            if isLast { output.append(utf8: StreamOffset.endSuffix) }
+            output.append("\n\n")
+        }
     }
 }

@@ -4,6 +4,8 @@ import Bytes
 struct StreamOffset: Equatable, CustomStringConvertible {
     /// Follows the offset in the id of a closed log's last event.
     static let endSuffix: String = ".end"
+    /// The size of its text.
+    static let byteCount: Int = 50
 
     let epoch: UInt64
     /// The index of the next entry to send.
@@ -11,17 +13,19 @@ struct StreamOffset: Equatable, CustomStringConvertible {
     /// Half of the cluster ID. A restore keeps epochs but loses entries, so only this tells its logs apart.
     let cluster: UInt64
 
-    var utf8: [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity(50)
-        for number in [epoch, next, cluster] {
-            if !text.isEmpty { text.append(UInt8(ascii: "_")) }
-            Hex.append(number, digitCount: 16, to: &text)
-        }
-        return text
+    func write(to output: inout ByteOutput) {
+        output.appendHex(epoch)
+        output.append("_")
+        output.appendHex(next)
+        output.append("_")
+        output.appendHex(cluster)
     }
 
-    var description: String { String(decoding: utf8, as: UTF8.self) }
+    var description: String {
+        var text: [UInt8] = []
+        text.append(atMost: Self.byteCount, write)
+        return String(decoding: text, as: UTF8.self)
+    }
 }
 
 extension StreamOffset {

@@ -12,6 +12,10 @@ extension ServerConnection {
         var response: HTTPResponse?
         /// Nil if there is a `response`.
         var stream: OutgoingStream?
+        /// The head of the stream, until it is in `output`.
+        var streamHead: HTTPResponse?
+        /// The encoded parts of the stream that were written while earlier requests had no complete response.
+        var held: [UInt8] = []
 
         /// True once there is a response, or the beginning of one.
         var isBegun: Bool { response != nil || stream != nil }
@@ -19,15 +23,15 @@ extension ServerConnection {
         var isComplete: Bool { response != nil || stream?.hasEnded ?? false }
 
         /// True for a stream of unknown length that the client can take in chunks.
+        @inline(__always)
         var isChunked: Bool { !isHTTP10 && stream?.length == nil }
 
         /// The `Connection` option of a response after which the connection stays open.
         var goesOn: ResponseEncoder.Connection { isHTTP10 ? .keepAlive : .goesOn }
     }
 
-    /// A response that is written in parts.
+    /// The progress of a response that is written in parts. It has no references, since each part copies it.
     struct OutgoingStream {
-        let head: HTTPResponse
         /// The length of the body in bytes, if it is known beforehand.
         let length: Int?
         /// True once the head is in `output`; later parts are appended there directly.
@@ -35,8 +39,6 @@ extension ServerConnection {
         /// True once nothing more will be written.
         var hasEnded: Bool
         var isComplete: Bool = true
-        /// The encoded parts that were written while earlier requests had no complete response.
-        var held: [UInt8] = []
 
         /// True between its head and its end.
         var isUnderWay: Bool { hasBegun && !hasEnded }

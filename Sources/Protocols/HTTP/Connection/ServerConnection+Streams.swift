@@ -15,7 +15,8 @@ extension ServerConnection {
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
         let isHead = slots[index].isHead
         slots[index].mayStream = true
-        slots[index].stream = OutgoingStream(head: head, length: length, hasEnded: isHead)
+        slots[index].stream = OutgoingStream(length: length, hasEnded: isHead)
+        slots[index].streamHead = head
         if index == 0 { emit() }
         if isHead { answered(now: now) }
         return true
@@ -31,7 +32,7 @@ extension ServerConnection {
         if slots[index].stream?.hasBegun ?? false {
             output.appendPart(bytes, isChunk: isChunk)
         } else {
-            slots[index].stream?.held.appendPart(bytes, isChunk: isChunk)
+            slots[index].held.appendPart(bytes, isChunk: isChunk)
         }
         return true
     }
@@ -84,17 +85,17 @@ extension ServerConnection {
     private mutating func emitStreamEnds() -> Bool {
         guard let stream = slots[0].stream else { return false }
         let slot = slots[0]
-        if !stream.hasBegun {
+        if let head = slots[0].streamHead.take() {
             // What the head says holds: a client that was not told of a close sends its next request as soon as the stream ends.
-            let closes = closes(slot, stream.head) || slot.isHTTP10
+            let closes = closes(slot, head) || slot.isHTTP10
             slots[0].keepAlive = !closes
             slots[0].stream?.hasBegun = true
             ResponseEncoder.appendHead(
-                stream.head, slot.headers, date, length: stream.length, isChunked: slot.isChunked,
+                head, slot.headers, date, length: stream.length, isChunked: slot.isChunked,
                 connection: closes ? .close : .goesOn,
                 to: &output)
-            output.append(contentsOf: stream.held)
-            slots[0].stream?.held = []
+            output.append(contentsOf: slot.held)
+            slots[0].held = []
         }
         guard stream.hasEnded else { return false }
         if slot.isChunked, !slot.isHead, stream.isComplete { output.append(contentsOf: "0\r\n\r\n".utf8) }
@@ -116,10 +117,11 @@ extension [UInt8] {
         // Spares a large part its copy.
         if isEmpty, !isChunk { return self = part }
         guard isChunk, !part.isEmpty else { return append(contentsOf: part) }
-        if isEmpty { reserveCapacity(part.count + 20) }
-        Hex.append(UInt64(part.count), digitCount: 16 - part.count.leadingZeroBitCount / 4, to: &self)
-        append(contentsOf: "\r\n".utf8)
-        append(contentsOf: part)
-        append(contentsOf: "\r\n".utf8)
+        append(atMost: part.count + 20) { chunk in
+            chunk.appendHex(UInt64(part.count), digitCount: 16 - part.count.leadingZeroBitCount / 4)
+            chunk.append("\r\n")
+            chunk.append(part.span)
+            chunk.append("\r\n")
+        }
     }
 }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Byte classes of RFC 9110 and RFC 9112.
 enum ASCII {
     static var tab: UInt8 { 0x09 }
@@ -8,6 +10,7 @@ enum ASCII {
     /// True for `tchar` (RFC 9110, section 5.6.2). The masks have one bit for each of the 128 codes.
     static func isToken(_ byte: UInt8) -> Bool {
         switch byte {
+        case _ where (byte | 0x20) &- 0x61 < 26: true
         case ..<64: tokensBelow64 & (1 << UInt64(byte)) != 0
         case ..<128: tokensFrom64 & (1 << UInt64(byte - 64)) != 0
         default: false
@@ -45,11 +48,7 @@ extension [UInt8] {
     /// True if the bytes in `range` are exactly `text`.
     func equals(_ text: String, in range: Range<Int>) -> Bool {
         let utf8 = text.utf8
-        let bytes = utf8.span
-        guard range.count == bytes.count else { return false }
-        // An iterator over a string's bytes takes several times as long.
-        for offset in bytes.indices where self[range.lowerBound + offset] != bytes[offset] { return false }
-        return true
+        return range.count == utf8.count && span.extracting(range).equals(utf8.span)
     }
 
     /// True if the bytes in `range` are `text`, ignoring ASCII case.
@@ -61,18 +60,30 @@ extension [UInt8] {
 
     private func equalsIgnoringCase(_ text: String, from start: Int) -> Bool {
         let utf8 = text.utf8
-        let bytes = utf8.span
-        let own: Span<UInt8> = span.extracting(start..<start + bytes.count)
-        for offset in bytes.indices where own[offset] != bytes[offset] {
-            guard ASCII.lowercased(own[offset]) == ASCII.lowercased(bytes[offset]) else { return false }
-        }
-        return true
+        return span.extracting(start..<start + utf8.count).equals(utf8.span) { $0.lowercased }
     }
 
     /// Appends `input[range]` in one copy.
     mutating func append(_ input: Span<UInt8>, in range: Range<Int>) {
         guard !range.isEmpty else { return }
-        // The pointer is used only during the call, which copies the bytes; the span guarantees its bounds.
-        unsafe input.extracting(range).withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
+        append(atMost: range.count) { $0.append(input.extracting(range)) }
+    }
+}
+
+extension Span<UInt8> {
+    /// The index of the first byte from `start` on that is not ``ASCII/isFieldContent(_:)``.
+    @inline(__always)
+    func endOfFieldContent(from start: Int) -> Int {
+        var index = start - 1
+        repeat {
+            index = firstIndex(from: index + 1) { $0.marks(below: ASCII.space) | $0.marks(of: 0x7F) }
+        } while index < count && self[index] == ASCII.tab
+        return index
+    }
+
+    /// The index of the first byte from `start` on that is not ``ASCII/isVisible(_:)``.
+    @inline(__always)
+    func endOfVisible(from start: Int) -> Int {
+        firstIndex(from: start) { $0.marks(below: 0x21) | $0.marks(above: 0x7E) }
     }
 }

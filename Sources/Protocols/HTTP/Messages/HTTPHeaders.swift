@@ -32,8 +32,11 @@ public struct HTTPHeaders: Sendable {
 
     /// As `first(_:)`, without making a string.
     @inline(__always)
-    public func firstBytes(_ name: String) -> ArraySlice<UInt8>? {
-        nameLengths &>> UInt64(truncatingIfNeeded: name.utf8.count) & 1 == 0 ? nil : search(name)
+    public func firstBytes(_ name: String) -> ArraySlice<UInt8>? { mayContain(name) ? search(name) : nil }
+
+    @inline(__always)
+    private func mayContain(_ name: String) -> Bool {
+        nameLengths &>> UInt64(truncatingIfNeeded: name.utf8.count) & 1 == 1
     }
 
     private func search(_ name: String) -> ArraySlice<UInt8>? {
@@ -41,13 +44,24 @@ public struct HTTPHeaders: Sendable {
         return nil
     }
 
-    /// The values of all fields called `name`, in order.
-    public func all(_ name: String) -> [String] {
-        var values: [String] = []
+    /// The value of the field called `name`; nil unless there is exactly one.
+    public func only(_ name: String) -> ArraySlice<UInt8>? {
+        guard mayContain(name) else { return nil }
+        var found: Range<Int>?
         for field in fields where bytes.equalsIgnoringCase(name, in: field.name) {
-            values.append(String(decoding: bytes[field.value], as: UTF8.self))
+            guard found == nil else { return nil }
+            found = field.value
         }
-        return values
+        return found.map { bytes[$0] }
+    }
+
+    /// The values of all fields called `name`, in order.
+    public func all(_ name: String) -> [String] { allBytes(name).map { String(decoding: $0, as: UTF8.self) } }
+
+    /// As `all(_:)`, without making strings.
+    public func allBytes(_ name: String) -> [ArraySlice<UInt8>] {
+        guard mayContain(name) else { return [] }
+        return fields.compactMap { bytes.equalsIgnoringCase(name, in: $0.name) ? bytes[$0.value] : nil }
     }
 
     public func contains(_ name: String) -> Bool { firstBytes(name) != nil }

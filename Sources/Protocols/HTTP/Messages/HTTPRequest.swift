@@ -49,7 +49,7 @@ public enum HTTPVersion: Sendable, Hashable {
 }
 
 /// A request method (RFC 9110, section 9).
-public enum HTTPMethod: Sendable, Hashable {
+public enum HTTPMethod: Int, CaseIterable, Sendable {
     case get, head, post, put, delete, patch, options, trace, connect
     /// Any other valid token; its text is `HTTPRequest.methodText`.
     case other

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Encodes requests (RFC 9112, sections 2 and 3).
 public enum RequestEncoder {
     /// Appends `request` to `output`.
@@ -12,10 +14,12 @@ public enum RequestEncoder {
     ) {
         let body: [UInt8] = withBody ? request.body : []
         output.reserveCapacity(output.count + request.target.utf8.count + body.count + 256)
-        output.append(utf8: request.method.name)
-        output.append(ASCII.space)
-        output.append(utf8: request.target)
-        output.append(" HTTP/1.1\r\n")
+        output.append(atMost: request.target.utf8.count + 20) { line in
+            line.append(utf8: request.method.name)
+            line.append(" ")
+            line.append(utf8: request.target)
+            line.append(" HTTP/1.1\r\n")
+        }
         output.appendHeader("Host", authority)
         switch request.framing {
         case .whole:
@@ -104,16 +108,17 @@ public enum ResponseEncoder {
         if response.status == .ok {
             output.append("HTTP/1.1 200 OK\r\n")
         } else {
-            output.append("HTTP/1.1 ")
-            output.appendDecimal(Int(response.status.code))
-            output.append(ASCII.space)
-            output.append(utf8: response.status.reason)
-            output.append("\r\n")
+            let reason = response.status.reason
+            let code = UInt64(response.status.code)
+            output.append(atMost: reason.utf8.count + 20) { line in
+                line.append("HTTP/1.1 ")
+                line.appendDecimal(code, digitCount: code.decimalDigitCount)
+                line.append(" ")
+                line.append(utf8: reason)
+                line.append("\r\n")
+            }
         }
-        guard let contentType = response.contentType else { return }
-        output.append("Content-Type: ")
-        output.append(utf8: contentType)
-        output.append("\r\n")
+        if let contentType = response.contentType { output.appendHeader("Content-Type", contentType) }
     }
 
     /// The other headers, and the empty line.
@@ -134,36 +139,27 @@ public enum ResponseEncoder {
 }
 
 extension [UInt8] {
-    /// Appends a text of the program. It takes half the time of a `String`'s bytes, and a response has a dozen such texts.
     fileprivate mutating func append(_ text: StaticString) {
-        // Safe: the buffer is a constant of the program.
-        text.withUTF8Buffer { unsafe append(contentsOf: $0) }
-    }
-
-    fileprivate mutating func append(utf8 text: consuming String) {
-        // Safe: the buffer does not leave the closure. It is copied at once, which the view `utf8` is not.
-        text.withUTF8 { unsafe append(contentsOf: $0) }
-    }
-
-    /// Appends `number` in decimal, without making a string.
-    fileprivate mutating func appendDecimal(_ number: Int) {
-        precondition(number >= 0, "lengths and statuses are not negative")
-        if number >= 10 { appendDecimal(number / 10) }
-        append(UInt8(number % 10) + 0x30)
+        append(atMost: text.utf8CodeUnitCount) { $0.append(text) }
     }
 
     /// Appends `name: value` and the line end.
     fileprivate mutating func appendHeader(_ name: String, _ value: String) {
-        append(utf8: name)
-        append(": ")
-        append(utf8: value)
-        append("\r\n")
+        append(atMost: name.utf8.count + value.utf8.count + 4) { line in
+            line.append(utf8: name)
+            line.append(": ")
+            line.append(utf8: value)
+            line.append("\r\n")
+        }
     }
 
     /// Appends `Content-Length` and the line end.
     fileprivate mutating func appendContentLength(_ count: Int) {
-        append("Content-Length: ")
-        appendDecimal(count)
-        append("\r\n")
+        let digitCount = UInt64(count).decimalDigitCount
+        append(atMost: digitCount + 18) { line in
+            line.append("Content-Length: ")
+            line.appendDecimal(UInt64(count), digitCount: digitCount)
+            line.append("\r\n")
+        }
     }
 }

@@ -16,15 +16,16 @@ enum HeaderFieldParser {
     private static func field(_ bytes: Span<UInt8>, at position: inout Int) throws(HTTPParseError) -> HTTPHeaders.Field
     {
         let nameStart = position
-        while ASCII.isToken(bytes[position]) { position += 1 }
-        let nameEnd = position
+        var nameEnd = nameStart
+        while ASCII.isToken(bytes[nameEnd]) { nameEnd &+= 1 }
+        position = nameEnd
         guard bytes[position] == UInt8(ascii: ":"), nameEnd > nameStart else {
             throw .badRequest(reason(forByte: bytes[position], inNameAt: position == nameStart))
         }
         position += 1
         while ASCII.isBlank(bytes[position]) { position += 1 }
         let valueStart = position
-        while ASCII.isFieldContent(bytes[position]) { position += 1 }
+        position = bytes.endOfFieldContent(from: position)
         guard bytes[position] == ASCII.carriageReturn, bytes[position + 1] == ASCII.lineFeed else {
             throw .badRequest("a header value contains a control character")
         }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Parses the head of a request, and checks the rules for the head as a whole (RFC 9112, section 3).
 enum RequestHead {
     /// - Parameters:
@@ -60,7 +62,7 @@ private struct RequestLine {
         }
         position += 1
         let targetStart = position
-        while ASCII.isVisible(span[position]) { position += 1 }
+        position = span.endOfVisible(from: position)
         target = targetStart..<position
         guard !target.isEmpty, span[position] == ASCII.space else {
             throw .badRequest("the request target is not visible ASCII between two spaces")
@@ -124,10 +126,11 @@ extension RequestTarget {
     private static func splitQuery(
         _ bytes: [UInt8], _ range: Range<Int>
     ) throws(HTTPParseError) -> (path: Range<Int>, query: Range<Int>?) {
-        guard !bytes[range].contains(UInt8(ascii: "#")) else {
+        let target = bytes.span.extracting(first: range.upperBound)
+        guard target.firstIndex(of: UInt8(ascii: "#"), from: range.lowerBound) == nil else {
             throw .badRequest("the request target contains a fragment")
         }
-        guard let mark = bytes[range].firstIndex(of: UInt8(ascii: "?")) else { return (range, nil) }
+        guard let mark = target.firstIndex(of: UInt8(ascii: "?"), from: range.lowerBound) else { return (range, nil) }
         return (range.lowerBound..<mark, mark + 1..<range.upperBound)
     }
 }

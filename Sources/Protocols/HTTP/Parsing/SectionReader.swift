@@ -1,3 +1,5 @@
+import Bytes
+
 /// Collects the lines of a head or a trailer section incrementally, up to the empty line.
 ///
 /// Lines must end in CR LF. RFC 9112, section 2.2, allows a bare LF, but parsers that disagree about it make request smuggling possible.
@@ -87,27 +89,5 @@ struct SectionReader {
                 )
             }
         }
-    }
-}
-
-extension Span<UInt8> {
-    /// The first index of `byte` at or after `start`.
-    func firstIndex(of byte: UInt8, from start: Int) -> Int? {
-        var index = start
-        // Skips eight bytes at a time. Subtracting 1 from each byte sets the high bit of one that was zero.
-        let ones: UInt64 = 0x0101_0101_0101_0101
-        while index + 8 <= count {
-            // Safe: a `UInt8` has no padding, the load is bounds-checked, and any bits are an integer.
-            let word: UInt64 = unsafe bytes.unsafeLoadUnaligned(fromByteOffset: index, as: UInt64.self)
-            let differences: UInt64 = UInt64(littleEndian: word) ^ (ones &* UInt64(byte))
-            let zeros: UInt64 = (differences &- ones) & ~differences & (ones << 7)
-            if zeros != 0 { return index + zeros.trailingZeroBitCount / 8 }
-            index += 8
-        }
-        while index < count {
-            if self[index] == byte { return index }
-            index += 1
-        }
-        return nil
     }
 }

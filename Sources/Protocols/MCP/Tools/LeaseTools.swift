@@ -34,7 +34,7 @@ enum LeaseTools {
 
     static func renew(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         let claim = try claim(call)
-        if let header = call.context.caller.lease, header.claim != claim || header.ends {
+        if let header = try call.leaseHeader(), header.claim != claim || header.ends {
             throw ArgumentFailure(
                 "name", "cannot be renewed under End-Lease or another lease's If-Lease: omit the header")
         }

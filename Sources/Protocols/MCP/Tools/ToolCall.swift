@@ -32,7 +32,7 @@ struct ToolCall {
         let named = try arguments.text("if_lease").map { (text) throws(ArgumentFailure) in
             try LeaseClaim("if_lease", String(decoding: text, as: UTF8.self))
         }
-        let header = context.caller.lease
+        let header = try leaseHeader()
         if let named, let header, named != header.claim {
             throw ArgumentFailure("if_lease", "differs from the lease in the request's header; give only one lease")
         }
@@ -45,6 +45,14 @@ struct ToolCall {
         let question: ClientRequest.Body =
             contents.map { .contents(.store($0, guarded, key: key)) } ?? .write(guarded, key: key)
         return .ask(question) { [result] in reply($0, result) }
+    }
+
+    /// The request's `If-Lease` or `End-Lease`.
+    func leaseHeader() throws(ArgumentFailure) -> (claim: LeaseClaim, ends: Bool)? {
+        guard !context.caller.hasInvalidLease else {
+            throw ArgumentFailure("If-Lease", "or `End-Lease` is invalid: send one header with one NAME;TOKEN, or none")
+        }
+        return context.caller.lease
     }
 
     /// A repeated call with the same key returns the first outcome.

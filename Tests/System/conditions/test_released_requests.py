@@ -1,0 +1,76 @@
+"""Requests that got a right result from release 0.9."""
+
+import hashlib
+from base64 import b64encode
+
+import pytest
+from testbed.support.callers import api
+
+pytestmark = pytest.mark.extended
+HELLO = {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "test", "version": "1"}}
+
+
+def message(method, parameters):
+    return {"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}
+
+
+def acquire(node, name):
+    return api(node).ask("PUT", f"/v1/leases/{name}", json={"owner": "me", "ttl": 600}).json()["token"]
+
+
+def call_tool(node, headers, name, **arguments):
+    """As an SDK does, it sends the same headers with every message."""
+    hello = api(node).ask("POST", "/mcp", headers=headers, json=message("initialize", HELLO))
+    assert hello.status == 200, hello.text
+    headers = headers | {"Mcp-Session-Id": hello.headers["mcp-session-id"]}
+    body = message("tools/call", {"name": name, "arguments": arguments})
+    return api(node).ask("POST", "/mcp", headers=headers, json=body).json()["result"]
+
+
+@pytest.mark.parametrize(
+    ("target", "body"),
+    [
+        ("/v1/kv/item", '{"id": "item"}'),
+        ("/v1/kv/item", "key=item"),
+        ("/v1/kv/item", '{"reason": "erasure request 17"}'),
+        ("/v1/kv?prefix=it%65m", "prefix=item"),
+        ("/v1/sessions/item", '{"session_id": "item"}'),
+    ],
+)
+def test_a_delete_takes_a_body_that_does_not_narrow_it(node, target, body):
+    ask = api(node).ask
+    ask("PUT", "/v1/kv/item", "value")
+    ask("POST", "/v1/sessions/item", json={"append": [{"data": 1}]})
+    response = ask("DELETE", target, body, {"Content-Type": "application/json"})
+    assert response.status == 200 and response.json()["deleted"], response.text
+
+
+def test_a_release_takes_the_body_of_its_acquisition(node):
+    token = acquire(node, "job")
+    response = api(node).ask("DELETE", f"/v1/leases/job?token={token}", json={"owner": "me", "token": token})
+    assert response.status == 200 and response.json()["deleted"], response.text
+
+
+def test_a_purge_takes_a_note(node):
+    assert api(node).ask("POST", "/v1/purge", json={"reason": "erasure request 17"}).status == 200
+
+
+DIGEST = hashlib.sha256(b"hello").digest()
+
+
+@pytest.mark.parametrize("spelling", [f":{b64encode(DIGEST).decode().rstrip('=')}:", DIGEST.hex()], ids=["bare", "hex"])
+def test_a_correct_digest_in_another_spelling_is_accepted(node, spelling):
+    """RFC 8941, section 4.2.7: a parser should not fail for missing padding."""
+    assert api(node).put("key", "hello", {"Content-Digest": f"sha-256={spelling}"}).status == 201
+
+
+def test_an_empty_value_takes_the_range_of_an_empty_file(node):
+    assert api(node).put("key", "", {"Content-Range": "bytes */0"}).status == 201
+
+
+@pytest.mark.parametrize("lease", ["", "${RAFTCTL_LEASE}"])
+def test_an_mcp_client_reads_although_its_lease_variable_is_unset(node, lease):
+    api(node).put("key", "value")
+    assert not call_tool(node, {"If-Lease": lease}, "get_key", key="key").get("isError")
+    assert call_tool(node, {"If-Lease": lease}, "put_key", key="key", value="unguarded")["isError"]
+    assert api(node).get("key").text == "value"
