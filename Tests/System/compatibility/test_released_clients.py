@@ -29,7 +29,7 @@ FIXTURE_EDITS = {
 """,
 }
 """Replacements that fit the fixtures of a release to the internals of the current client."""
-OPENAI_SDKS = {"0.7": "0.28.0", "0.8": "0.28.0"}
+OPENAI_SDKS = {"0.6": "0.28.0", "0.7": "0.28.0", "0.8": "0.28.0"}
 """As these releases pin it. Their tests expect compactions that SDK 0.30 skips before it calls the store."""
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
