@@ -89,7 +89,7 @@ import Tiers
         #expect(try simulation.refusal(of: .join(simulation.nodes[1]), at: 0).message == simulation.reason(0))
         try simulation.put("key", "new", at: 1)
         simulation.kill(2)
-        try simulation.wait { simulation.isReady(0) }
+        try simulation.wait { simulation.reason(0).contains("Each cluster accepts writes") }
         #expect(try simulation.get("key", at: 0) == "old")
     }
 
