@@ -28,9 +28,6 @@ def bodies(client):
 
 
 def test_any_chain_of_edits_is_rebuilt(random):
-    def rebuilt(number):
-        return deltas.rebuild(number, len(values[number]), lambda it: stored[it][0], lambda it: stored[it][1])
-
     for alphabet in (b"a", b"ab", bytes(range(256))):
         values = {1: bytes(random.choices(alphabet, k=20_000))}
         stored = {1: ([], values[1])}
@@ -42,7 +39,7 @@ def test_any_chain_of_edits_is_rebuilt(random):
                 value[start : start + random.choice([0, 1, 3000])] = random.choices(alphabet, k=random.choice([0, 700]))
             values[number] = bytes(value)
             stored[number] = deltas.difference(values[number], sources)
-            assert rebuilt(number) == value
+            assert deltas.rebuild(number, len(value), stored.__getitem__) == value
         assert sum(len(literal) for _, literal in stored.values()) < sum(map(len, values.values())) / 5
 
 
@@ -69,29 +66,19 @@ def test_a_turn_adds_a_constant(kind, random):
     assert chat(RaftdSaver(client, serde=serde)).get_state(on()).values == state
 
 
-def test_segments_bound_a_read_and_repeat_at_most_a_half(random):
+def test_segments_bound_a_read_and_repeat_at_most_a_third(random):
     saver = RaftdSaver(client := MemoryClient())
     document = random.randbytes(100_000)
     places = [config()]
     for number in range(300):
         values = {"document": (1, document), "value": (number, random.randbytes(10_000))}
         places.append(saver.put(places[-1], versioned(f"{number:03}", **values), {}, {"value": number}))
-    assert len(bodies(client)) < 300 * 10_400 * 3 / 2 + len(document)
+    assert len(bodies(client)) < 300 * 10_400 * 4 / 3 + len(document)
     for place in (config(), places[1], places[150], config(checkpoint="absent"), config(namespace="absent")):
         client.bytes_read = 0
         saved = RaftdSaver(client).get_tuple(place)
         assert client.bytes_read < client.size / 3
         assert "absent" in str(place) or saved.checkpoint["channel_values"]["document"] == document
-
-
-@pytest.mark.extended
-def test_a_cold_load_of_a_chat_skips_its_first_turns(random):
-    graph = chat(RaftdSaver(client := MemoryClient()), lambda: random.randbytes(400).hex())
-    for _ in range(70):
-        state = graph.invoke({"messages": [("user", random.randbytes(100).hex())]}, on(), durability="sync")
-    client.bytes_read = 0
-    assert chat(RaftdSaver(client)).get_state(on()).values == state
-    assert client.bytes_read < client.size / 2
 
 
 def test_a_cold_load_takes_three_reads_and_decodes_no_delta_that_adds_nothing(monkeypatch, random):

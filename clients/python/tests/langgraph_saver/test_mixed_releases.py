@@ -1,4 +1,4 @@
-"""Workers of release 0.9 and of this one share a thread, although they begin segments at different sizes."""
+"""Workers of release 0.9 and of this one share a thread."""
 
 import pytest
 from raftd import Client

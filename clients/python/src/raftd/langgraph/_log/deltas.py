@@ -62,16 +62,20 @@ def difference(target: bytes, sources: Mapping[int, bytes]) -> tuple[list[Range]
 
 
 def rebuild(
-    number: int, size: int, ranges_of: Callable[[int], Sequence[Range]], literal_of: Callable[[int], bytes]
+    number: int,
+    size: int,
+    delta_of: Callable[[int], tuple[Sequence[Range], bytes]],
+    ranges_of: Callable[[int], Sequence[Range]] | None = None,
 ) -> bytes:
     """Follows ranges backwards, without building the values between. A value without ranges is its literal bytes.
-    Calls `literal_of` only for values that contribute bytes. Raises LookupError if a range does not exist."""
+    With `ranges_of`, it calls `delta_of` only for values that contribute bytes. Raises LookupError if a range does not
+    exist."""
     result = bytearray(size)
     wanted = {number: [(0, size, 0)]}
     while wanted:
         number = max(wanted)
-        if not (ranges := ranges_of(number)):
-            literal = literal_of(number)
+        if not (ranges := ranges_of(number) if ranges_of else delta_of(number)[0]):
+            literal = delta_of(number)[1]
             for start, length, destination in wanted.pop(number):
                 result[destination : destination + length] = literal[start : start + length]
             continue
@@ -85,7 +89,7 @@ def rebuild(
                 index += 1
                 count = min(length, starts[index] - start)
                 if source == LITERAL:
-                    literal = literal or literal_of(number)
+                    literal = literal or delta_of(number)[1]
                     result[destination : destination + count] = literal[offset : offset + count]
                 elif source < number:
                     wanted.setdefault(source, []).append((offset, count, destination))

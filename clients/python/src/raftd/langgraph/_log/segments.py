@@ -23,9 +23,8 @@ from .entries import (
 )
 
 SMALLEST_SEGMENT = 256 * 1024
-GROWTH = 3
-"""A segment is at least so many times what the next one stores again, so repetition adds at most a half. A chat's
-entries are 3.5 times its messages at 1 KB a turn, so with 4 it would never begin a second segment."""
+GROWTH = 4
+"""A segment is at least so many times what the next one stores again, so repetition adds at most a third."""
 RECORD_OVERHEAD = 256
 LARGE_WRITES = 512
 """Writes of this size are a source for the channel value that results from them."""
@@ -133,16 +132,16 @@ class Segment:
         def ranges_of(source: int) -> Sequence[deltas.Range]:
             return () if source in known else self._ranges(source)
 
-        def literal_of(source: int) -> bytes:
+        def delta_of(source: int) -> tuple[Sequence[deltas.Range], bytes]:
             if source in known:
-                return known[source]
+                return (), known[source]
             each = self.blobs[source]
-            return (data if each is blob else codec.decrypt(each.cipher, each.data))[4:]
+            return each.ranges, (data if each is blob else codec.decrypt(each.cipher, each.data))[4:]
 
         if (content := known.get(number)) is None:
             data = codec.decrypt(blob.cipher, blob.data)
             try:
-                content = deltas.rebuild(number, blob.size, ranges_of, literal_of) if blob.ranges else data[4:]
+                content = deltas.rebuild(number, blob.size, delta_of, ranges_of) if blob.ranges else data[4:]
             except LookupError:
                 content = None
             if content is None or checksum(content) != data[:4]:
