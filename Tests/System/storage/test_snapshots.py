@@ -94,5 +94,5 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     wait_unready(survivor, "counts node3 as a member")
     assert api(survivor).get("key0").status == 503
     others[0].kill()
-    cluster.wait_ready([survivor], timeout=60)
+    wait_unready(survivor, "Each cluster accepts writes")
     assert api(survivor).get("key0").text == "new"
