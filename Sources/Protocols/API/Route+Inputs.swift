@@ -13,6 +13,10 @@ extension Route {
         /// `If-Lease` and `End-Lease`
         static let lease = Conditions(rawValue: 4)
         static let all: Conditions = [.match, .absent, .lease]
+        /// The write never creates its subject, so `If-Match: *` adds nothing.
+        static let impliedMatch = Conditions(rawValue: 8)
+        /// The write never replaces its result, so `If-None-Match: *` adds nothing.
+        static let impliedAbsent = Conditions(rawValue: 16)
     }
 
     /// A larger unused body is rejected without parsing it.
@@ -21,8 +25,12 @@ extension Route {
     /// - Throws: 400.
     func check(_ request: APIRequest) throws(APIError) {
         guard !request.http.method.isSafe, access != .node, access != .everybody else { return }
-        if !conditions.contains(.match) { try reject("If-Match", in: request, code: "invalid_precondition") }
-        if !conditions.contains(.absent) { try reject("If-None-Match", in: request, code: "invalid_precondition") }
+        if !conditions.contains(.match), !implies(.impliedMatch, "If-Match", in: request) {
+            try reject("If-Match", in: request, code: "invalid_precondition")
+        }
+        if !conditions.contains(.absent), !implies(.impliedAbsent, "If-None-Match", in: request) {
+            try reject("If-None-Match", in: request, code: "invalid_precondition")
+        }
         if !conditions.contains(.lease) {
             try reject("If-Lease", in: request, code: "invalid_lease")
             try reject("End-Lease", in: request, code: "invalid_lease")
@@ -32,6 +40,12 @@ extension Route {
         } else if body != .contents, request.http.headers.contains("content-range") {
             try checkContentRange(of: request.http)
         }
+    }
+
+    @inline(__always)
+    private func implies(_ condition: Conditions, _ header: String, in request: APIRequest) -> Bool {
+        guard conditions.contains(condition) else { return false }
+        return request.http.headers.all(header).allSatisfy { $0 == "*" }
     }
 
     @inline(__always)

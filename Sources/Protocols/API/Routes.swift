@@ -82,7 +82,8 @@ extension Routes {
                 read, "/v1/sessions/{name}/stream", .permitted, .handler(.logStream),
                 parameters: QueryParameter.ofStream),
             Route(
-                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork), if: .lease,
+                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork),
+                if: [.impliedAbsent, .lease],
                 else: "give `through`, or use If-Lease. A fork never replaces a log"),
             Route(
                 [.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation,
@@ -113,15 +114,16 @@ extension Routes {
             Route(
                 read, "/v1/leases", .permitted, .ask(Leases.list),
                 parameters: [.prefix, .startAfter, .limit, .attachedKeys, .consistency]),
-            Route([.post], "/v1/leases", .permitted, .ask(Leases.renewAll), else: leaseGuard),
+            Route([.post], "/v1/leases", .permitted, .ask(Leases.renewAll), if: .impliedMatch, else: leaseGuard),
             Route(
                 read, "/v1/leases/{name}", .permitted, .ask(Leases.get),
                 parameters: [.after, .wait, .remaining, .consistency]),
             Route([.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire), if: [.absent, .lease]),
             Route(
-                [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token], if: .lease,
-                else: leaseGuard),
-            Route([.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew), else: leaseGuard),
+                [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token],
+                if: [.impliedMatch, .lease], else: leaseGuard),
+            Route(
+                [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew), if: .impliedMatch, else: leaseGuard),
 
             // Access tokens
             Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),

@@ -2,6 +2,7 @@
 
 import hashlib
 from base64 import b64encode
+from functools import partial
 
 import pytest
 from testbed.support.callers import api
@@ -49,6 +50,35 @@ def test_a_release_takes_the_body_of_its_acquisition(node):
     token = acquire(node, "job")
     response = api(node).ask("DELETE", f"/v1/leases/job?token={token}", json={"owner": "me", "token": token})
     assert response.status == 200 and response.json()["deleted"], response.text
+
+
+def test_a_fork_takes_the_condition_that_its_target_is_absent(node):
+    ask = api(node).ask
+    outcomes = []
+    for name in ("first", "second"):
+        ask("POST", f"/v1/sessions/{name}", json={"append": [{"data": name}]})
+        response = ask("POST", f"/v1/sessions/{name}/fork", headers={"If-None-Match": "*"}, json={"to": "copy"})
+        outcomes.append(response.json().get("outcome"))
+    assert outcomes == ["forked", "target_exists"]
+    assert [entry["data"] for entry in ask("GET", "/v1/sessions/copy/entries").json()["entries"]] == ["first"]
+
+
+def test_a_holder_takes_the_condition_that_its_lease_exists(node):
+    ask = partial(api(node).ask, headers={"If-Match": "*"})
+    token = acquire(node, "job")
+    for is_held in (True, False):
+        assert ask("POST", "/v1/leases/job/renew", json={"token": token}).status == (200 if is_held else 412)
+        assert ask("DELETE", f"/v1/leases/job?token={token}").json()["deleted"] == is_held
+
+
+def test_an_etcd_transaction_takes_a_lease_only_if_it_reads(node):
+    ask = partial(api(node).ask, "POST", "/v3/kv/txn", headers={"If-Lease": f"job;{acquire(node, 'job')}"})
+    read, write = ({name: {"key": "YQ=="}} for name in ("request_range", "request_put"))
+    assert ask(json={"success": [read], "failure": [{"request_txn": {"success": [read]}}]}).json()["succeeded"]
+    for branch in ("success", "failure"):
+        for operation in (write, {"request_txn": {branch: [write]}}):
+            assert ask(json={branch: [read, operation]}).status == 400
+    assert api(node).get("a").status == 404
 
 
 def test_a_purge_takes_a_note(node):

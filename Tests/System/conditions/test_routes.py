@@ -78,7 +78,9 @@ def conditions(operation, world):
     current = f'"{world.revisions.get(operation.path.split("/")[2], 1)}"'
     yield [("If-Match", '"999999999"')], [("If-Match", current)]
     yield [("If-None-Match", current)], [("If-None-Match", '"999999999"')]
-    yield [("If-None-Match", "*")], [("If-Match", "*")] * 2
+    # On a fork, `*` alone refers to the target, which is absent here. test_released_requests.py covers that.
+    source = [("If-None-Match", current)] if operation.path.endswith("/fork") else []
+    yield [("If-None-Match", "*"), *source], [("If-Match", "*")] * 2
     yield [("If-Match", "*"), ("If-None-Match", "*")], [("If-Match", '"999999999"'), ("If-Match", current)]
     for name in ("If-Lease", "End-Lease"):
         yield [(name, world.lost)], [(name, world.held)]

@@ -12,10 +12,15 @@ public enum Gateway {
     /// The path of a call, behind `/v3/` or the like.
     public static func call(of request: APIRequest) -> ArraySlice<UInt8> { request.chosenPart ?? [] }
 
-    /// True if the call changes nothing, whatever its body.
+    /// True if the call cannot change anything. A transaction too large to parse in one turn counts as a write.
     static func isRead(_ request: APIRequest) -> Bool {
-        let verb = call(of: request).split(separator: UInt8(ascii: "/")).last ?? []
-        return readingVerbs.contains(String(decoding: verb, as: UTF8.self))
+        let verb = String(decoding: call(of: request).split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self)
+        guard verb == "txn", request.http.body.count <= JSONParser.inlineBytes else {
+            return readingVerbs.contains(verb)
+        }
+        // discarded: a malformed transaction is rejected either way
+        guard let transaction: TxnRequest = try? Encoding.json.decode(request.http.body[...]) else { return false }
+        return !RequestOp.txn(transaction).mayWrite
     }
 
     private static let readingVerbs = [
