@@ -27,6 +27,7 @@ def swift(**files):
 
 
 @pytest.mark.extended
+@pytest.mark.ci
 def test_the_pages_are_current_whatever_the_environment(programs):
     variables = {"RAFTD_BIN_DIR": str(programs.raftd.parent), "RAFTD_MAX_VALUE_SIZE": "invalid", "COLUMNS": "40"}
     result = reference("--check", **variables)
