@@ -308,6 +308,12 @@ extension HTTPClient: TCPConnectionDelegate {
         guard !events.isEmpty else { return }
         hasAnswered = true
         backoff.succeeded()
+        // The usual case needs no array of exchanges.
+        if events.count == 1, case .answer = events[0] {
+            let exchange = inFlight.removeFirst()
+            queuedBytes -= exchange.bytes
+            return exchange.take(events[0])
+        }
         var done = 0
         let exchanges = events.map { event in
             let exchange = inFlight[done]

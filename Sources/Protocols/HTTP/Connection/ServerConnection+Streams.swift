@@ -70,8 +70,8 @@ extension ServerConnection {
     /// True if all earlier responses are encoded and fewer than `limits.outputBytes` are waiting to be sent.
     /// Mutating, so that a call on a stored connection does not copy it.
     public mutating func isWritable(_ id: RequestID) -> Bool {
-        guard let index = openStream(id) else { return false }
-        return slots[index].stream?.hasBegun ?? false && outputBytes < limits.outputBytes
+        guard let index = slotIndex(of: id), outputBytes < limits.outputBytes else { return false }
+        return slots[index].stream?.isUnderWay == true
     }
 
     /// Encodes what is there of a stream that answers the first request.

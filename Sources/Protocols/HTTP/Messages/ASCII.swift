@@ -71,6 +71,19 @@ extension [UInt8] {
 }
 
 extension Span<UInt8> {
+    /// The index of the first byte from `start` on that is not ``ASCII/isToken(_:)``.
+    @inline(__always)
+    func endOfToken(from start: Int) -> Int {
+        var index = start - 1
+        repeat {
+            index = firstIndex(from: index + 1) { word in
+                let letters = word | .repeating(0x20)
+                return letters.marks(below: UInt8(ascii: "a")) | letters.marks(above: UInt8(ascii: "z"))
+            }
+        } while index < count && ASCII.isToken(self[index])
+        return index
+    }
+
     /// The index of the first byte from `start` on that is not ``ASCII/isFieldContent(_:)``.
     @inline(__always)
     func endOfFieldContent(from start: Int) -> Int {

@@ -16,8 +16,7 @@ enum HeaderFieldParser {
     private static func field(_ bytes: Span<UInt8>, at position: inout Int) throws(HTTPParseError) -> HTTPHeaders.Field
     {
         let nameStart = position
-        var nameEnd = nameStart
-        while ASCII.isToken(bytes[nameEnd]) { nameEnd &+= 1 }
+        let nameEnd = bytes.endOfToken(from: nameStart)
         position = nameEnd
         guard bytes[position] == UInt8(ascii: ":"), nameEnd > nameStart else {
             throw .badRequest(reason(forByte: bytes[position], inNameAt: position == nameStart))

@@ -123,8 +123,7 @@ public struct RequestParser {
     }
 
     private mutating func finishHead() throws(HTTPParseError) -> Event? {
-        let head = section
-        section = SectionReader(.head, limits: limits)
+        let head = section.take()
         var (request, framing) = try RequestHead.parse(head.bytes, from: head.firstLineStart, lineCount: head.lineCount)
         let policy = policy?(request) ?? RequestPolicy(bodyBytes: limits.bodyBytes)
         request.route = policy.route

@@ -84,8 +84,7 @@ public struct ResponseParser {
     }
 
     private mutating func finishHead(isHead: Bool) throws(HTTPParseError) -> HTTPClientResponse? {
-        let head = section
-        section = SectionReader(.head, limits: limits)
+        let head = section.take()
         let (version, status, end) = try ResponseParser.statusLine(head.bytes, from: head.firstLineStart)
         let fields = try HeaderFieldParser.parse(head.bytes, from: end, count: head.lineCount - 1)
         let headers = HTTPHeaders(bytes: head.bytes, fields: fields)
@@ -130,7 +129,7 @@ public struct ResponseParser {
             throw .badRequest("the response has no valid status")
         }
         var position = start + 12
-        if bytes[position] == ASCII.space { while ASCII.isFieldContent(bytes[position]) { position += 1 } }
+        if bytes[position] == ASCII.space { position = bytes.span.endOfFieldContent(from: position) }
         guard bytes[position] == ASCII.carriageReturn, bytes[position + 1] == ASCII.lineFeed else {
             throw .badRequest("the status line contains a control character")
         }

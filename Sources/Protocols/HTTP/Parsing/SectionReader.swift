@@ -56,6 +56,12 @@ struct SectionReader {
         return false
     }
 
+    /// Returns the complete section, and starts the next one.
+    mutating func take() -> (bytes: [UInt8], firstLineStart: Int, lineCount: Int) {
+        defer { self = SectionReader(kind, limits: limits) }
+        return (bytes, firstLineStart, lineCount)
+    }
+
     /// One empty line before a request is ignored (RFC 9112, section 2.2).
     private var isLeadingEmptyLine: Bool { kind == .head && lineCount == 0 && firstLineStart == 0 }
 
