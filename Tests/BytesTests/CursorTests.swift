@@ -25,16 +25,10 @@ struct CursorTests {
         writer.appendLengthPrefixed([9, 8])
         writer.appendLengthPrefixed([9, 8, 7][1...])
         writer.appendLengthPrefixed("é")
-        writer.pad(toMultipleOf: 4)
         let ascending = (UInt8(1)...15).map { $0 }
         #expect(
             writer.bytes == ascending
-                + [
-                    0xAC, 0x02, 0xAA, 0xBB, 0xCC, 0xCC, 0xC3, 0xA9, 2, 9, 8, 2, 8, 7, 2, 0xC3, 0xA9, 0, 0, 0, 0,
-                ].prefix(writer.count - 15))
-        #expect(writer.count == 32)
-        writer.pad(toMultipleOf: 4)
-        #expect(writer.count == 32, "padding what is aligned adds nothing")
+                + [0xAC, 0x02, 0xAA, 0xBB, 0xCC, 0xCC, 0xC3, 0xA9, 2, 9, 8, 2, 8, 7, 2, 0xC3, 0xA9])
     }
 
     @Test("overwriting replaces exactly the integer's bytes")

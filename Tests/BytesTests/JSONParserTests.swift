@@ -74,6 +74,9 @@ struct JSONParserTests {
         #expect(object.members.count == 2)
         #expect(object["\u{E9}"] == 1)
         #expect(object["e\u{301}"] == 2)
+        // The same length, with the combining marks in either order.
+        let reordered = "{\"e\u{301}\u{323}\":1,\"e\u{323}\u{301}\":2}"
+        #expect(try JSONParser.parse(Array(reordered.utf8)).object?["e\u{323}\u{301}"] == 2)
         #expect(JSONValue.string("\u{E9}") != .string("e\u{301}"))
     }
 

@@ -89,3 +89,9 @@ final class BoltWriter {
         return page.bytes
     }
 }
+
+extension ByteWriter {
+    mutating func pad(toMultipleOf alignment: Int) {
+        append(bytes: repeatElement(0, count: (alignment - count % alignment) % alignment))
+    }
+}

@@ -21,7 +21,13 @@
 
     /// Appends eight bytes, little-endian.
     @inlinable @inline(__always)
-    public mutating func append(word: UInt64) { unsafe take(8).storeBytes(of: word.littleEndian, as: UInt64.self) }
+    public mutating func append(word: UInt64) { append(integer: word) }
+
+    /// Appends as many bytes as the type is wide, little-endian.
+    @inlinable @inline(__always)
+    public mutating func append<Integer: FixedWidthInteger & BitwiseCopyable>(integer: Integer) {
+        unsafe take(MemoryLayout<Integer>.size).storeBytes(of: integer.littleEndian, as: Integer.self)
+    }
 
     @inlinable @inline(__always)
     public mutating func append(_ text: StaticString) {

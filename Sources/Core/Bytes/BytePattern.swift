@@ -25,14 +25,14 @@ public struct BytePattern: Sendable {
     public func end(in text: ArraySlice<UInt8>, where accepts: (Int) -> Bool = { _ in true }) -> Int? {
         if bytes.isEmpty { return 0 }
         let (text, bytes) = (text.span, bytes.span)
-        let (ones, last): (UInt64, Int) = (0x0101_0101_0101_0101, bytes.count - 1)
-        let (head, tail): (UInt64, UInt64) = (ones * UInt64(bytes[0]), ones * UInt64(bytes[last]))
+        let last = bytes.count - 1
+        let (head, tail): (UInt64, UInt64) = (.repeating(bytes[0]), .repeating(bytes[last]))
         var (index, length): (Int, Int) = (0, 0)
         while index < text.count {
             // Skips eight places at a time, unless both ends of the pattern fit at one, which gives a zero byte.
             while length == 0, index + last + 8 < text.count {
                 let misfits: UInt64 = (text.word(at: index) ^ head) | (text.word(at: index + last) ^ tail)
-                if (misfits &- ones) & ~misfits & (ones << 7) == 0 { index += 8 } else { break }
+                if misfits.marks(of: 0) & .repeating(0x80) == 0 { index += 8 } else { break }
             }
             while length > 0, length > last || bytes[length] != text[index] { length = borders[length - 1] }
             if bytes[length] == text[index] { length += 1 }

@@ -20,11 +20,8 @@ public struct ByteWriter: Sendable {
 
     /// Appends an integer in little-endian order, as many bytes as its type is wide.
     @inlinable
-    public mutating func append(_ value: some FixedWidthInteger) {
-        // Safe: the pointer covers a local value and does not leave the closure.
-        unsafe withUnsafeBytes(of: value.littleEndian) { raw in
-            unsafe bytes.append(contentsOf: raw)
-        }
+    public mutating func append(_ value: some FixedWidthInteger & BitwiseCopyable) {
+        bytes.append(atMost: value.bitWidth / 8) { $0.append(integer: value) }
     }
 
     @inlinable
@@ -90,15 +87,6 @@ public struct ByteWriter: Sendable {
     public mutating func appendLengthPrefixed(_ text: String) {
         let utf8 = text.utf8
         appendLengthPrefixed(utf8.span)
-    }
-
-    /// Appends zeros until `count` is a multiple of `alignment`.
-    /// - Precondition: `alignment` is positive.
-    @inlinable
-    public mutating func pad(toMultipleOf alignment: Int) {
-        precondition(alignment > 0, "cannot pad to a multiple of \(alignment)")
-        let excess = bytes.count % alignment
-        if excess > 0 { bytes.append(contentsOf: repeatElement(0, count: alignment - excess)) }
     }
 
     /// Replaces the bytes from `offset` on by `value`, little-endian: for a length or checksum known only later.

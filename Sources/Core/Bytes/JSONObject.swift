@@ -95,7 +95,11 @@ extension String {
     @inline(__always)
     fileprivate func hasBytes(of other: String) -> Bool {
         guard utf8.count == other.utf8.count else { return false }
+        // ASCII has no other normal form, and `==` compares short strings as two words.
+        if utf8.count < 16, isASCII, other.isASCII { return self == other }
         let (left, right) = (utf8, other.utf8)
         return left.span.equals(right.span)
     }
+
+    private var isASCII: Bool { utf16.count == utf8.count }
 }

@@ -78,7 +78,6 @@ public struct JSONWriter: Sendable {
     /// The same in a third of the time, for a constant that needs no escapes.
     public mutating func key(constant key: StaticString) {
         precondition(innermost == .object && state != .afterKey, "a key stands outside an object, or after a key")
-        assert(Array("\(key)".utf8).span.endOfPlainJSON(from: 0) == key.utf8CodeUnitCount, "\(key) needs escapes")
         let needsComma = state == .afterValue
         bytes.append(atMost: key.utf8CodeUnitCount + 4) { output in
             if needsComma { output.append(",") }
@@ -86,6 +85,9 @@ public struct JSONWriter: Sendable {
             output.append(key)
             output.append("\":")
         }
+        assert(
+            bytes.span.endOfPlainJSON(from: bytes.count - 2 - key.utf8CodeUnitCount) == bytes.count - 2,
+            "a constant key needs escapes")
         state = .afterKey
     }
 

@@ -299,6 +299,8 @@ public final class Replica {
     // MARK: Messages
 
     func emit(_ messages: [Outbound]) {
+        // A leader's appends are followed by its own disk job.
+        if effects.isEmpty, messages.count > 1 { effects.reserveCapacity(messages.count + 1) }
         for message in messages {
             switch message {
             case .request(let request, let number): emit(request, to: number)

@@ -246,11 +246,13 @@ final class ReplicaDriver: ReplicaAccess {
         if hasReaders() { replica.noteReader(now: now) }
         let hasMoved = replica.needsFlush
         guard replica.hasWork else { return }
-        let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
+        var effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
         assert(!hasMoved || replica.brokenInvariant() == nil, "broken invariant: \(replica.brokenInvariant() ?? "")")
         recorder?.update(from: replica, log: log)
         if hasMoved { loop.begin("sending responses and messages") }
-        for effect in effects { perform(effect) }
+        // Moves each effect out, since an iterator would copy it.
+        effects.reverse()
+        while !effects.isEmpty { perform(effects.removeLast()) }
         // An answer has led to the next request.
         if replica.needsFlush { loop.defer {} }
         guard hasMoved else { return }

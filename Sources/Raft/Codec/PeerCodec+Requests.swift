@@ -203,9 +203,12 @@ extension PeerCodec {
         for entry in message.entries {
             index += 1
             precondition(entry.index == index, "entry \(entry.position) where index \(index) belongs")
-            writer.append(entry.term)
-            writer.append(entry.kind.rawValue)
-            writer.appendLengthPrefixed(entry.payload)
+            let (term, kind, payload) = (entry.term, entry.kind, entry.payload)
+            writer.bytes.append(atMost: 9 + UInt64(payload.count).varintByteCount + payload.count) { output in
+                output.append(word: term)
+                output.append(kind.rawValue)
+                output.appendLengthPrefixed(payload.span)
+            }
         }
     }
 

@@ -87,6 +87,7 @@ public struct Progress: Sendable, Equatable {
     public var isMissingEntries: Bool { matchIndex < lostIndex }
 
     /// The time from which on another append may be sent; `.never` while that takes an answer.
+    @inline(__always)
     func nextAppend(_ settings: RaftSettings, _ roundTrips: RoundTrips) -> Instant {
         guard hasSpace else { return .never }
         switch state {

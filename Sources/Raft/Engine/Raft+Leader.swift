@@ -282,9 +282,11 @@ extension Raft {
     /// True if this leader has not heard the member for ``silenceMilliseconds``, counted from its election at the earliest.
     @inline(__always)
     public func isSilent(_ member: Member.Number, now: Instant) -> Bool {
-        progress.first { $0.number == member }.map { isSilent($0, now: now) } ?? false
+        guard let place = progress.firstIndex(where: { $0.number == member }) else { return false }
+        return isSilent(progress[place], now: now)
     }
 
+    @inline(__always)
     private func isSilent(_ progress: Progress, now: Instant) -> Bool {
         !progress.isHeard(withinMilliseconds: silenceMilliseconds, now: now)
     }

@@ -213,7 +213,8 @@ public struct Raft: Sendable {
     }
 
     private var leaderDeadline: Instant {
-        min(heartbeatDeadline, appendDeadline, transfer?.deadline ?? .never, quorumProof?.deadline ?? .never)
+        // `min` of four values allocates an array.
+        min(min(heartbeatDeadline, appendDeadline), min(transfer?.deadline ?? .never, quorumProof?.deadline ?? .never))
     }
 
     private var followerDeadline: Instant { leader == nil ? electionDeadline : max(electionDeadline, leaderGraceEnd) }

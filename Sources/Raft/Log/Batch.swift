@@ -63,21 +63,31 @@ enum Batch {
     ) {
         precondition(length <= Int(UInt32.max), "a batch of \(length) bytes is larger than its format can tell")
         let start = writer.count
-        writer.append(BatchHeader.magic)
-        writer.append(UInt32(length))
-        writer.append(number)
-        writer.append(commitIndex)
-        writer.append(UInt32(entries.count))
+        let count = UInt32(entries.count)
+        writer.bytes.append(atMost: BatchHeader.size) { header in
+            header.append(integer: BatchHeader.magic)
+            header.append(integer: UInt32(length))
+            header.append(integer: number)
+            header.append(integer: commitIndex)
+            header.append(integer: count)
+        }
         var checksum = seed
         checksum.update(writer.bytes[start...])
         writer.append(checksum.value)
         writer.append(UInt64(0))
         for entry in entries {
             let record = writer.count
-            // First four bytes for the checksum, and four with the length.
-            writer.append(UInt64(entry.payload.count) << 32, entry.term, entry.index, UInt64(entry.kind.rawValue))
-            writer.append(bytes: entry.payload)
-            if !writer.count.isMultiple(of: 8) { writer.pad(toMultipleOf: 8) }
+            let (position, kind, payload) = (entry.position, entry.kind, entry.payload)
+            let padding = -(record + payload.count) & 7
+            writer.bytes.append(atMost: recordHeaderSize + payload.count + padding) { output in
+                // First four bytes for the checksum, and four with the length.
+                output.append(word: UInt64(payload.count) << 32)
+                output.append(word: position.term)
+                output.append(word: position.index)
+                output.append(word: UInt64(kind.rawValue))
+                output.append(payload.span)
+                for _ in 0..<padding { output.append(0) }
+            }
             let recordChecksum = CRC32C.checksum(writer.bytes.span.extracting((record + 4)...))
             writer.replace(recordChecksum, at: record)
             checksum.update(writer.bytes.span.extracting(record..<record + 4))

@@ -37,7 +37,7 @@ public struct Configuration: Sendable, Equatable {
     /// True if the member is the place of a lost disk, to be filled by an empty node. A founding member that was not heard yet has a vote
     /// and is not vacant.
     public func isVacant(_ number: Member.Number) -> Bool {
-        self[number].map { $0.isLearner && $0.instance == nil } ?? false
+        members.contains { $0.number == number && $0.isLearner && $0.instance == nil }
     }
 
     public subscript(number: Member.Number) -> Member? { members.first { $0.number == number } }

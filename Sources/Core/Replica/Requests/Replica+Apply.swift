@@ -117,9 +117,13 @@ extension Replica {
     private func apply(_ entry: LogEntry, now: Instant) -> Bool {
         budget?.begin("applying a log entry")
         let outcome: Outcome?
-        let command: Command? = ownCommand(in: entry)
+        let limit = settings.maxInlineChanges
         do throws(LongEntry) {
-            outcome = try stateMachine.apply(entry, decoded: command, changingAtMost: settings.maxInlineChanges)
+            if let operation = ownOperation(in: entry) {
+                outcome = try stateMachine.apply(entry, decoded: Command(operation), changingAtMost: limit)
+            } else {
+                outcome = try stateMachine.apply(entry, changingAtMost: limit)
+            }
         } catch {
             unapplied.worker = .applying(since: now)
             effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))

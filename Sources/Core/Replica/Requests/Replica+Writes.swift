@@ -261,15 +261,15 @@ extension Replica {
             idempotencyKey: write.key)
     }
 
-    /// The command of an entry, if this node encoded it and so need not decode it.
+    /// The operation of an entry, if this node encoded it and so need not decode it.
     ///
     /// Only for etcd's operations: they were decoded from protobuf and validated, so encoding does not alter them, and
     /// their arrays have no spare capacity that the state would keep.
-    func ownCommand(in entry: LogEntry) -> Command? {
+    func ownOperation(in entry: LogEntry) -> Operation? {
         guard case .local(let number) = proposals.source(at: entry.position), let write = writes.waiting[number],
             write.sequence == nil, write.key == nil, case .etcd(.operation(_)) = write.operation
         else { return nil }
-        return Command(write.operation)
+        return write.operation
     }
 
     // MARK: Outcomes
