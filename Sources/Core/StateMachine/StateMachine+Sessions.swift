@@ -75,7 +75,7 @@ extension StateMachine {
         let name = command.session
         // Not the log itself: a second reference would make the write copy its entries.
         let found = sessionLogs.logs.read(name) {
-            (status: $0.status, state: $0.effectiveHeader.state, revision: $0.revision)
+            (status: $0.status, stateBytes: $0.effectiveHeader.state.byteCount, revision: $0.revision)
         }
         let status = found?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
@@ -83,45 +83,55 @@ extension StateMachine {
             return .session(rejection)
         }
         if let mismatch = write.condition.mismatch(with: found?.revision) { return mismatch }
-        let state: SessionState = (found?.state ?? SessionState()).applying(
-            write.stateChanges, hashesPairs: logContents >= .format8)
-        guard state.byteCount <= SessionState.maximumBytes else {
-            return .session(.stateTooLarge(byteCount: UInt64(state.byteCount)))
+        var state: SessionState?
+        if !write.stateChanges.isEmpty {
+            let current = sessionLogs.logs.read(name) { $0.effectiveHeader.state } ?? SessionState()
+            state = current.applying(write.stateChanges, hashesPairs: logContents >= .format8)
         }
-        var stage: SessionLog?
-        if let staged = write.staged {
-            stage = sessionStages.get(staged.id, of: name)
-            guard let stage, stage.count == staged.count else { return .session(.stageMismatch(count: stage?.count)) }
-            let indexes = sessionLogs.get(name)?.indexes ?? 0..<0
-            let end = min(indexes.upperBound, write.truncation ?? .max)
-            guard end <= indexes.lowerBound || end == stage.first else { return .session(.indexMismatch(next: end)) }
-            // Spans cannot follow resident entries, which the log has only if it was rewritten during the staging.
-            guard stage.spans.isEmpty || end <= sessionLogs.get(name)?.firstResident ?? end else {
-                sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive)
-                return .session(.stageMismatch(count: nil))
-            }
+        let stateBytes = state?.byteCount ?? found?.stateBytes ?? 0
+        guard stateBytes <= SessionState.maximumBytes else {
+            return .session(.stateTooLarge(byteCount: UInt64(stateBytes)))
+        }
+        let stageID = write.staged?.id
+        if let staged = write.staged, let rejection = rejection(of: staged, for: name, truncation: write.truncation) {
+            return .session(rejection)
         }
         if command.sizeLimit != nil {
-            let added = write.messages.reduce(state.byteCount + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
-            let (truncation, growth) = (write.truncation ?? .max, added - (found?.state.byteCount ?? 0))
+            let stage = stageID.flatMap { sessionStages.get($0, of: name) }
+            let added = write.messages.reduce(stateBytes + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
+            let (truncation, growth) = (write.truncation ?? .max, added - (found?.stateBytes ?? 0))
             let rejection = sizeRejection(of: command) {
                 $0.size - $0.size(from: truncation, in: sessionLogs.archive) + growth
             }
             if let rejection { return rejection }
         }
         // Afterwards, so that its blocks never lack a reference.
-        let stageID = write.staged?.id
         defer { if let stageID { sessionStages.remove(stageID, of: name, archive: &sessionLogs.archive) } }
         if !write.keys.isEmpty {
             // discarded: puts and deletes without comparisons cannot fail
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
         }
-        return .session(
-            .written(
-                sessionLogs.write(
-                    write, state: state, status: status.after(write, under: claim), stage: stage, to: name,
-                    isCreated: found == nil, moment,
-                    history: &history)))
+        let written = sessionLogs.write(
+            write, state: state, status: status.after(write, under: claim), to: name, isCreated: found == nil, moment,
+            history: &history, stage: { sessionStages.get($0, of: name) })
+        return .session(.written(written))
+    }
+
+    /// `nil` if the stage can be appended to its log. Discards a stage that never can.
+    private mutating func rejection(of staged: StageReference, for name: [UInt8], truncation: UInt64?)
+        -> SessionOutcome?
+    {
+        let stage = sessionStages.get(staged.id, of: name)
+        guard let stage, stage.count == staged.count else { return .stageMismatch(count: stage?.count) }
+        let indexes = sessionLogs.get(name)?.indexes ?? 0..<0
+        let end = min(indexes.upperBound, truncation ?? .max)
+        guard end <= indexes.lowerBound || end == stage.first else { return .indexMismatch(next: end) }
+        // Spans cannot follow resident entries, which the log has only if it was rewritten during the staging.
+        guard stage.spans.isEmpty || end <= sessionLogs.get(name)?.firstResident ?? end else {
+            sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive)
+            return .stageMismatch(count: nil)
+        }
+        return nil
     }
 
     /// A log that is above the limit already accepts the writes that do not grow it.

@@ -79,6 +79,7 @@ extension ByteReader {
 
     /// Reads how many elements of at least `minimumSize` bytes follow: a count that the remaining bytes cannot hold is refused before
     /// anything is allocated for it.
+    @inline(__always)
     mutating func readCount(minimumSize: Int) throws(Failure) -> Int {
         let count = try readVarint()
         guard count <= UInt64(remaining / minimumSize) else { throw .truncated }

@@ -113,10 +113,7 @@ extension OrderedMap {
         func copy() -> Leaf { Leaf(keys: keys, values: values) }
 
         /// The place of `key`.
-        func position(of key: [UInt8]) -> Int? {
-            let position = keys.lowerBound(of: key)
-            return keys.has(key, at: position) ? position : nil
-        }
+        func position(of key: [UInt8]) -> Int? { keys.index(of: key) }
 
         /// Sets the value of `key` and returns the one it had.
         func put(_ key: [UInt8], making make: ([UInt8], Value?) -> Value) -> Value? {

@@ -37,6 +37,25 @@ struct SortedKeys: Sendable {
         keys.isEmpty ? 0 : partition(around: key) { !KeyOrder.precedes(key, $0) }
     }
 
+    /// The index of `key`. Unlike ``lowerBound(of:)``, it need not check the prefix, since a match compares all bytes.
+    /// - Complexity: O(log n).
+    func index(of key: [UInt8]) -> Int? {
+        guard key.count >= prefix.count else { return nil }
+        let head = KeyOrder.head(of: key, from: prefix.count)
+        var low = 0
+        var high = heads.count
+        while low < high {
+            let middle = (low &+ high) >> 1
+            var isBelow = heads[middle] < head
+            if heads[middle] == head {
+                if KeyOrder.areEqual(keys[middle], key) { return middle }
+                isBelow = KeyOrder.precedes(keys[middle], key)
+            }
+            if isBelow { low = middle &+ 1 } else { high = middle }
+        }
+        return nil
+    }
+
     /// True if `key` is at `index`, which may be `count`. Reads the stored key only if the heads are equal.
     func has(_ key: [UInt8], at index: Int) -> Bool {
         index < count && key.count >= prefix.count && heads[index] == KeyOrder.head(of: key, from: prefix.count)

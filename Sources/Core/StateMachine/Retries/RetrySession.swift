@@ -68,7 +68,7 @@ struct RetrySession: Sendable, Equatable {
         let answer = Answer(sequence: sequence, outcome: outcome, hash: hash(of: outcome, sequence: sequence))
         answerBytes += answer.byteCount
         answersHash += answer.hash
-        answers.insert(answer, at: place)
+        if place == answers.count { answers.append(answer) } else { answers.insert(answer, at: place) }
     }
 
     /// Drops the outcomes of all sequences below `bound`. A bound lower than an earlier one changes nothing: requests may

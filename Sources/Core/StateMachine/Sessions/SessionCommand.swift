@@ -169,7 +169,10 @@ extension SessionCommand: ByteEncodable {
         case 3: action = .trim(before: try reader.readUInt64())
         case 4: action = .delete
         case 7: action = .deleteIf(try Condition(reading: &reader))
-        case 8, 9: action = .write(try SessionWrite(reading: &reader, isExtended: kind == 9))
+        case 8, 9:
+            var write = SessionWrite()
+            try write.read(from: &reader, isExtended: kind == 9)
+            action = .write(consume write)
         case 10: action = .stage(try StageBatch(reading: &reader))
         case 11: action = .discardStage(id: try reader.readName())
         default: throw .unknown("the change \(kind) of a session log is unknown")

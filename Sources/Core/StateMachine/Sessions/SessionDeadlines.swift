@@ -22,8 +22,7 @@ struct SessionDeadlines: Sendable {
             relist(name, from: postponed.remove(name)?.listed ?? old, to: new)
             return findFirst()
         }
-        // discarded: the new value keeps what matters of the previous one
-        _ = postponed.put(name) { _, previous in (previous?.listed ?? old, new) }
+        if postponed.update(name, { $0.current = new }) == nil { postponed.put(name, (listed: old, current: new)) }
         if postponed.count > Self.maximumPostponed { reorder() }
     }
 

@@ -36,18 +36,18 @@ extension SessionLogs {
 
     /// Does all of a write but its keys. It cannot fail.
     /// - Parameters:
-    ///   - state: the log's state with the write's changes.
-    ///   - status: likewise.
-    ///   - stage: begins where the truncated log ends, unless that is empty.
+    ///   - state: the log's state with the write's changes; `nil` if it has none.
+    ///   - status: the log's status after the write.
     ///   - isCreated: true if the log does not exist yet.
+    ///   - stage: finds the write's stage, which begins where the truncated log ends, unless that is empty.
     mutating func write(
-        _ write: SessionWrite, state: SessionState, status: SessionStatus, stage: SessionLog?, to name: [UInt8],
-        isCreated: Bool, _ moment: SessionMoment, history: inout ChangeHistory
+        _ write: SessionWrite, state: SessionState?, status: SessionStatus, to name: [UInt8], isCreated: Bool,
+        _ moment: SessionMoment, history: inout ChangeHistory, stage: (_ id: [UInt8]) -> SessionLog?
     ) -> SessionWritten {
         if isCreated { put(name, SessionLog(header: SessionHeader(at: moment))) }
         // The closures would copy all of `write`.
         let (truncation, messages, ttl) = (write.truncation, write.messages, write.ttl)
-        let (changedAt, binds) = (write.changedAt, write.binds)
+        let (changedAt, binds, stageID) = (write.changedAt, write.binds, write.staged?.id)
         let written: SessionWritten? = change(name) { log, chunks in
             var header: SessionHeader = log.effectiveHeader
             if header.isImplied { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
@@ -58,7 +58,7 @@ extension SessionLogs {
                 (header.epoch, header.isTruncated) = (moment.revision, true)
                 details.append(.truncation(next: index))
             }
-            if let stage {
+            if let stageID, let stage = stage(stageID) {
                 if stage.first != log.next {
                     details.append(stage.first < log.next ? .truncation(next: stage.first) : .trim(first: stage.first))
                     header.epoch = moment.revision
@@ -73,9 +73,10 @@ extension SessionLogs {
                 if binds != true { details.append(appended) }
             }
             let needsEvent = details.isEmpty && (isCreated || changedAt != nil)
-            if state != header.state || ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
+            let changesState = if let state { state != header.state } else { false }
+            if changesState || ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
                 header.status = status
-                (header.state, header.ttl) = (state, ttl ?? header.ttl)
+                (header.state, header.ttl) = (state ?? header.state, ttl ?? header.ttl)
                 details.append(.update)
             }
             let isUnchanged = details.isEmpty && messages.isEmpty

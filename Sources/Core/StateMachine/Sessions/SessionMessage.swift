@@ -59,6 +59,7 @@ extension SessionMessage: ByteEncodable {
 
     /// The data shares the reader's bytes.
     /// - Parameter validates: false for a stored message, so that reading it takes O(1).
+    @inline(__always)
     init(reading reader: inout ByteReader, validates: Bool = true) throws(ByteReader.Failure) {
         guard try reader.readUInt8() == Self.mark else { throw .malformed("a message has the wrong first byte") }
         isOpaque = try reader.readFlag()

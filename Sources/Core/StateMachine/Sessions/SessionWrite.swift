@@ -38,11 +38,13 @@ public struct SessionWrite: Sendable, Equatable {
     var isExtended: Bool { staged != nil || binds != nil || closure != nil }
 
     /// The size of messages, state changes and keys, in bytes.
+    @inline(__always)
     public var byteCount: Int {
         messages.reduce(keys.isEmpty ? 0 : keyTransaction.byteCount) { $0 + $1.byteCount }
             + stateChanges.reduce(0) { $0 + $1.name.count + ($1.value?.count ?? 0) }
     }
 
+    @inline(__always)
     var keyTransaction: Transaction { Transaction(compare: [], then: keys, otherwise: []) }
 
     /// False only if it can neither create the log nor add anything. A stage is already counted as a log.
@@ -90,7 +92,8 @@ extension SessionWrite: ByteEncodable {
         closure.encode(into: &writer)
     }
 
-    init(reading reader: inout ByteReader, isExtended: Bool) throws(ByteReader.Failure) {
+    /// Fills an empty write. An initializer would copy its result.
+    mutating func read(from reader: inout ByteReader, isExtended: Bool) throws(ByteReader.Failure) {
         condition = try Condition(reading: &reader)
         truncation = try reader.readFlag() ? try reader.readUInt64() : nil
         ttl = try reader.readFlag() ? try reader.readUInt64() : nil

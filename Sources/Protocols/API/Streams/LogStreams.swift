@@ -37,6 +37,20 @@ public final class LogStreams {
         var wokenAt: UInt64?
     }
 
+    /// The name of a log as a key. An array would be hashed a byte at a time.
+    private struct LogName: Hashable {
+        let bytes: [UInt8]
+
+        init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+        static func == (left: LogName, right: LogName) -> Bool { KeyOrder.areEqual(left.bytes, right.bytes) }
+
+        func hash(into hasher: inout Hasher) {
+            // Safe: the pointer does not leave the closure.
+            unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        }
+    }
+
     /// At each tick, readers check their deadlines, their writer's lease, and whether their log has expired.
     private static let tickMilliseconds: UInt64 = 500
     private static let barrierMilliseconds: UInt64 = 1000
@@ -51,7 +65,7 @@ public final class LogStreams {
     private let limits: Limits
     private var streams: IdentitySet<Stream> = IdentitySet()
     /// Looked up, never iterated.
-    private var byName: [[UInt8]: Readers] = [:]
+    private var byName: [LogName: Readers] = [:]
     /// New readers and those whose log has changed. They do not wait for the backlog.
     private var woken: FIFO<Stream> = FIFO()
     private var backlog: FIFO<Stream> = FIFO()
@@ -90,9 +104,9 @@ public final class LogStreams {
             environment.startTimer(everyMilliseconds: Self.tickMilliseconds) { [weak self] in self?.tick() }
         }
         streams.insert(stream)
-        let readers = byName[request.name] ?? Readers()
+        let readers = byName[LogName(request.name)] ?? Readers()
         readers.streams.insert(stream)
-        byName[request.name] = readers
+        byName[LogName(request.name)] = readers
         confirm { [self] failure in
             guard stream.stage == .awaitingBarrier else { return }
             if let failure { return perform(stream.reader.fail(APIError(failure)), stream) }
@@ -116,7 +130,7 @@ public final class LogStreams {
         stream.channel = nil
         stream.reader.releaseBlocks()
         openCalls.close(stream.registration.take())
-        let name = stream.reader.request.name
+        let name = LogName(stream.reader.request.name)
         if let readers = byName[name], readers.streams.remove(stream), readers.streams.isEmpty { byName[name] = nil }
         if streams.isEmpty { environment.stopTimer() }
     }
@@ -132,7 +146,7 @@ public final class LogStreams {
         lastApplied = state.lastApplied
         if changed == nil { for stream in streams.elements { Self.add(stream, to: &woken) } }
         for name in changed ?? [] {
-            guard let readers = byName[name], readers.wokenAt != lastApplied else { continue }
+            guard let readers = byName[LogName(name)], readers.wokenAt != lastApplied else { continue }
             readers.wokenAt = lastApplied
             for stream in readers.streams.elements { Self.add(stream, to: &woken) }
         }

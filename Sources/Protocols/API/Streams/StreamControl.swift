@@ -10,11 +10,12 @@ struct StreamControl {
     let closure: SessionClosure?
     let isWriterLost: Bool
 
-    init(at position: StreamOffset, of log: SessionView) {
+    init(at position: StreamOffset, of log: borrowing SessionView) {
         offset = position
-        isUpToDate = position.next == log.indexes.upperBound
+        let isUpToDate = position.next == log.indexes.upperBound
+        self.isUpToDate = isUpToDate
         closure = isUpToDate ? log.closure : nil
-        isWriterLost = isUpToDate && log.isWriterLost
+        isWriterLost = log.isWriterLost && isUpToDate
     }
 
     /// - Parameter cursor: `nil` unless the request is a long poll.
