@@ -92,13 +92,15 @@ public enum PeerCodec {
     private static func append(_ header: PeerHeader, kind: UInt8, to writer: inout ByteWriter) {
         let nodeID = header.sender.nodeID.utf8
         precondition(1...maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
+        // Swift 6.2 crashes if a closure takes the span of a view that it captures.
+        let nodeIDBytes = nodeID.span
         writer.bytes.append(atMost: maximumMetadataSize) { output in
             output.append(magic.span)
             output.append(protocolVersion)
             output.append(kind)
             output.append(header.clusterID)
             output.append(header.sender.instance)
-            output.appendLengthPrefixed(nodeID.span)
+            output.appendLengthPrefixed(nodeIDBytes)
             output.append(header.recipient)
             output.append(word: header.term)
         }

@@ -48,7 +48,8 @@ extension [UInt8] {
     /// True if the bytes in `range` are exactly `text`.
     func equals(_ text: String, in range: Range<Int>) -> Bool {
         let utf8 = text.utf8
-        return range.count == utf8.count && span.extracting(range).equals(utf8.span)
+        guard range.count == utf8.count else { return false }
+        return span.extracting(range).equals(utf8.span)
     }
 
     /// True if the bytes in `range` are `text`, ignoring ASCII case.
