@@ -10,8 +10,10 @@ from uuid import uuid4
 import claude_agent_sdk as claude
 import duckdb
 import pytest
+from google.genai.types import Part
 from raftd.claude_agent import RaftdSessionStore
-from raftd.google_adk import RaftdSessionService
+from raftd.google_adk import RaftdArtifactService, RaftdSessionService
+from raftd.langgraph import RaftdStore
 from raftd.openai_agents import RaftdSession
 from testbed import manual
 from testbed.cluster import Cluster
@@ -65,6 +67,7 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
     key = {"project_key": "PROJECT", "session_id": "SESSION"}
     keys = [key, key | {"subpath": "subagents/agent-a"}]
     user = {"app_name": "APP", "user_id": "USER"}
+    artifact = user | {"session_id": "SESSION", "filename": "note.txt"}
 
     async def read():
         store = RaftdSessionStore(client)
@@ -76,6 +79,8 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
             session and session.model_dump(),
             (await RaftdSessionService(client).list_sessions(**user)).model_dump()["sessions"],
             await RaftdSessionService(client).get_user_state(**user),
+            await RaftdArtifactService(client).load_artifact(**artifact),
+            await RaftdStore(client).aget(("NAMESPACE",), "item"),
         ]
 
     await RaftdSession(client, "SESSION").add_items(ITEMS)
@@ -84,8 +89,11 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
     service = RaftdSessionService(client)
     session = await service.create_session(**user, session_id="SESSION")
     await service.append_event(session, event("Hello", **{"own": 1, "user:name": "Ada", "app:open": True}))
+    await RaftdArtifactService(client).save_artifact(**artifact, artifact=Part(text="Hello"))
+    await RaftdStore(client).aput(("NAMESPACE",), "item", {"text": "Hello"})
     before = await read()
     shell("raftctl backup --repo repo")
+    await RaftdStore(client).adelete(("NAMESPACE",), "item")
     await RaftdSession(client, "SESSION").clear_session()
     await RaftdSessionStore(client).delete(key)
     await service.user(**user).delete()
