@@ -1,13 +1,16 @@
 """A Debian system that boots in a container, with a root shell. Needs root."""
 
+import errno
 import os
 import subprocess
 import time
+from functools import partial
 from pathlib import Path
 from uuid import uuid4
 
 from testbed import children, manual
 from testbed.node import NodeFailure
+from testbed.support.waiting import eventually
 
 NSPAWN = ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=pipe"]
 BOOT_SECONDS = 60.0
@@ -43,7 +46,8 @@ class Machine:
         children.stop(self._container)
         for group in self._groups:
             for folder, _folders, _files in os.walk(group, topdown=False):
-                os.rmdir(folder)
+                # The container's processes can outlast systemd-nspawn.
+                eventually(f"{folder} to be empty", partial(_remove_group, folder))
 
     def type(self, commands: str) -> None:
         """Raises NodeFailure, with the end of the output, if a line fails. See `manual.checked`."""
@@ -71,6 +75,17 @@ class Machine:
 
     def _failure(self, reason: str) -> NodeFailure:
         return NodeFailure(f"{self._root.name}: {reason}:\n{self._log.read_text(errors='replace')[-4000:]}")
+
+
+def _remove_group(folder: str) -> bool:
+    """False while the control group has processes."""
+    try:
+        os.rmdir(folder)
+    except OSError as error:
+        if error.errno != errno.EBUSY:
+            raise
+        return False
+    return True
 
 
 def _own_groups() -> list[Path]:
