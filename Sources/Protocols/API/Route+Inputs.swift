@@ -50,7 +50,7 @@ extension Route {
 
     @inline(__always)
     private func reject(_ header: String, in request: APIRequest, code: String) throws(APIError) {
-        guard request.http.headers.contains(header), access != .etcd || !Gateway.isRead(request) else { return }
+        guard request.http.headers.contains(header), access != .etcd || Gateway.isAlwaysWrite(request) else { return }
         let remedy = alternative.map { "; \($0)" } ?? ": omit the header"
         throw .badRequest(code, "\(summary(of: request.http)) cannot honour \(header), and changed nothing\(remedy)")
     }

@@ -10,6 +10,8 @@ public protocol EtcdChannel {
     var isWritable: Bool { get }
     /// True if the client has hung up, and no event has told that.
     var hasClientLeft: Bool { get }
+    /// The name of a request header with a condition that the call would ignore.
+    var conditionHeader: String? { get }
 
     /// True if a message of this size needs a permit of the server's budget.
     func needsPermit(for byteCount: Int) -> Bool
@@ -22,8 +24,10 @@ public protocol EtcdChannel {
     func finish(_ error: EtcdError?)
 }
 
-/// The defaults suit a channel without a budget.
+/// The defaults suit a channel without a budget or condition headers.
 extension EtcdChannel {
+    public var conditionHeader: String? { nil }
+
     public func needsPermit(for _: Int) -> Bool { false }
 
     public func reserve(_: Int, then _: @escaping (ResponseBudget.Permit) -> Void) {

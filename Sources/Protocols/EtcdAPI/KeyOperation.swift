@@ -37,7 +37,14 @@ final class KeyOperation {
     }
 
     static func transact(_ request: TxnRequest, _ call: EtcdCall) throws(EtcdError) {
-        try KeyOperation(.txn(request), for: call).start()
+        let transaction = KeyOperation(.txn(request), for: call)
+        if transaction.mayWrite, let header = call.channel?.conditionHeader {
+            throw EtcdError(
+                .invalidArgument,
+                "a transaction that may write cannot honour \(header), and changed nothing: put the condition into `compare`"
+            )
+        }
+        try transaction.start()
     }
 
     // MARK: The request

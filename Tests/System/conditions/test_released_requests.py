@@ -71,13 +71,18 @@ def test_a_holder_takes_the_condition_that_its_lease_exists(node):
         assert ask("DELETE", f"/v1/leases/job?token={token}").json()["deleted"] == is_held
 
 
-def test_an_etcd_transaction_takes_a_lease_only_if_it_reads(node):
-    ask = partial(api(node).ask, "POST", "/v3/kv/txn", headers={"If-Lease": f"job;{acquire(node, 'job')}"})
-    read, write = ({name: {"key": "YQ=="}} for name in ("request_range", "request_put"))
+@pytest.mark.parametrize("header", ["If-Lease", "End-Lease", "If-Match", "If-None-Match"])
+@pytest.mark.parametrize("key_bytes", [1, 30_000])
+def test_an_etcd_transaction_takes_a_condition_only_if_it_reads(node, header, key_bytes):
+    value = f"job;{acquire(node, 'job')}" if "Lease" in header else "*"
+    ask = partial(api(node).ask, "POST", "/v3/kv/txn", headers={header: value})
+    read = {"request_range": {"key": b64encode(b"a" * key_bytes).decode()}}
+    write = {"request_put": {"key": "YQ=="}}
     assert ask(json={"success": [read], "failure": [{"request_txn": {"success": [read]}}]}).json()["succeeded"]
     for branch in ("success", "failure"):
         for operation in (write, {"request_txn": {branch: [write]}}):
-            assert ask(json={branch: [read, operation]}).status == 400
+            response = ask(json={branch: [read, operation]})
+            assert response.status == 400 and header in response.body.decode()
     assert api(node).get("a").status == 404
 
 

@@ -6,17 +6,21 @@ import Transport
 
 /// A call of etcd's API as one request of HTTP, in JSON.
 final class GatewayChannel: EtcdChannel {
+    let conditionHeader: String?
     private let handle: ResponseHandle
     /// `nil` for a call with one response, and once it is over.
     private var streaming: EtcdCall?
     /// Begun with the first message, so that a failure before it has a status of its own.
     private var stream: ResponseStream?
 
-    private init(_ handle: ResponseHandle) { self.handle = handle }
+    private init(_ request: APIRequest, _ handle: ResponseHandle) {
+        conditionHeader = Gateway.conditionHeader(of: request)
+        self.handle = handle
+    }
 
     static func serve(_ request: APIRequest, _ handle: ResponseHandle, by server: EtcdServer) {
         let (channel, method, headers) = (
-            GatewayChannel(handle), EtcdMethod.at(Gateway.call(of: request)), request.http.headers
+            GatewayChannel(request, handle), EtcdMethod.at(Gateway.call(of: request)), request.http.headers
         )
         let credentials = TokenVerifier.Credentials(
             authorization: .init(etcd: headers.firstBytes("authorization")), commonName: handle.client.commonName)

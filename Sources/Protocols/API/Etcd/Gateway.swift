@@ -12,15 +12,15 @@ public enum Gateway {
     /// The path of a call, behind `/v3/` or the like.
     public static func call(of request: APIRequest) -> ArraySlice<UInt8> { request.chosenPart ?? [] }
 
-    /// True if the call cannot change anything. A transaction too large to parse in one turn counts as a write.
-    static func isRead(_ request: APIRequest) -> Bool {
+    /// False for a read, and for a transaction, whose body decides.
+    static func isAlwaysWrite(_ request: APIRequest) -> Bool {
         let verb = String(decoding: call(of: request).split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self)
-        guard verb == "txn", request.http.body.count <= JSONParser.inlineBytes else {
-            return readingVerbs.contains(verb)
-        }
-        // discarded: a malformed transaction is rejected either way
-        guard let transaction: TxnRequest = try? Encoding.json.decode(request.http.body[...]) else { return false }
-        return !RequestOp.txn(transaction).mayWrite
+        return verb != "txn" && !readingVerbs.contains(verb)
+    }
+
+    /// The first header with a condition of the REST API, which etcd's calls do not evaluate.
+    public static func conditionHeader(of request: APIRequest) -> String? {
+        ["If-Match", "If-None-Match", "If-Lease", "End-Lease"].first { request.http.headers.contains($0) }
     }
 
     private static let readingVerbs = [
