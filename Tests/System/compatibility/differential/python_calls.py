@@ -86,18 +86,19 @@ async def perform(client: Any, call: list[Step]) -> Any:
     target = client
     try:
         for method, given, options in call:
+            receiver = target
             arguments = [
                 each["bytes"].encode() if isinstance(each, dict) and "bytes" in each else each for each in given
             ]
             if method in COMPOUND:
-                target = COMPOUND[method](target, *arguments, **options)
+                target = COMPOUND[method](receiver, *arguments, **options)
             else:
-                target = getattr(target, method)(*arguments, **options)
+                target = getattr(receiver, method)(*arguments, **options)
         return await plain(target)
     except Exception as error:
         # Up to 0.9, a rejected start left an open reply, which would change the results of later calls.
-        if method == "start" and (await resolved(target.read())).status == "open":
-            await resolved(client.session(target.name).delete())
+        if method == "start" and (await resolved(receiver.read())).status == "open":
+            await resolved(client.session(receiver.name).delete())
         return describe(error)
 
 

@@ -35,6 +35,7 @@ const COMPOUND = {
 };
 
 const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+const optionName = (name) => (name === "content_type" ? "type" : camelCase(name));
 
 function classesOf(value) {
   const parent = Object.getPrototypeOf(value);
@@ -46,7 +47,7 @@ async function perform(client, call) {
   try {
     for (const [method, given, options] of call) {
       const values = given.map((each) => each?.bytes ?? each);
-      const named = Object.entries(options).map(([name, value]) => [camelCase(name), value]);
+      const named = Object.entries(options).map(([name, value]) => [optionName(name), value]);
       if (named.length) values.push(Object.fromEntries(named));
       target = await (method in COMPOUND ? COMPOUND[method](target, ...values) : target[camelCase(method)](...values));
     }
