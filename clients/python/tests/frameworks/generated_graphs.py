@@ -200,6 +200,7 @@ class GraphChat(Chat):
         self.app = self.graph.compiled.copy({"checkpointer": self.saver})
         self.config = {"configurable": {"thread_id": self.name}}
         self.seen, self.answered = set(), set()
+        self.said_since_question = set()
 
     def replies(self):
         return thread_replies(self.client, self.name)
@@ -219,6 +220,7 @@ class GraphChat(Chat):
         if input not in QUESTIONS:
             await self.app.ainvoke(input.bound, self.config, durability="sync")
         else:
+            self.said_since_question.clear()
             await self.app.ainvoke({"messages": [input]}, self.config, durability="sync")
         state = await self.app.aget_state(self.config, subgraphs=True)
         texts = []
@@ -228,6 +230,10 @@ class GraphChat(Chat):
                 if is_answer and message.content not in ("", PRIVATE) and message.id not in self.seen:
                     self.seen.add(message.id)
                     texts.append(message.content)
+        if IS_1_0:
+            # A dict in an unfinished step gets a new id at each read.
+            texts = [each for each in texts if each not in self.said_since_question]
+            self.said_since_question.update(texts)
         return texts
 
     async def job(self, client, id, input):
