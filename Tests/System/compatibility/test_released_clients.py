@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import warnings
 from itertools import dropwhile
+from pathlib import Path
+from uuid import uuid4
 
 import pytest
 from testbed.history import check_out, releases
@@ -62,8 +64,16 @@ def prepare(release, clients, folder):
     return checkout
 
 
+def keep(log):
+    """Returns a copy, since pytest deletes the folder of a test that passes."""
+    folder = REPOSITORY / ".build/test-logs"
+    folder.mkdir(parents=True, exist_ok=True)
+    return shutil.copy(log, folder / f"released-clients-{uuid4().hex[:8]}.log")
+
+
 def violations(checkout, files, listed):
-    outcomes = suites.run(checkout, files, checkout.with_name("tests.log"))
+    log = checkout.with_name("tests.log")
+    outcomes = suites.run(checkout, files, log)
     # Released tests cannot be fixed, and some depend on timing. A failure counts if it recurs in its file alone.
     failed = expectations.unexpected_failures(outcomes, listed)
     for file in dict.fromkeys(test.partition("::")[0] for test in failed):
@@ -72,7 +82,7 @@ def violations(checkout, files, listed):
             outcomes |= again
         for test in failed:
             if again.get(test) == "passed":
-                warnings.warn(f"{test} passed only when retried", stacklevel=1)
+                warnings.warn(f"{test} passed only when retried; its failure is in {keep(log)}", stacklevel=1)
                 outcomes[test] = "passed"
     failures = [f"{test} failed" for test in expectations.unexpected_failures(outcomes, listed)]
     return failures + expectations.unmet(outcomes, listed)
@@ -102,6 +112,19 @@ def test_the_next_release_is_judged_even_if_its_pins_differ(tmp_path):
         f"{file}::test_good is listed as failing (planted), but has passed",
         f"{file}::test_absent is listed, but there is no such test",
     ]
+
+
+@pytest.mark.extended
+def test_the_first_failure_of_a_retried_test_is_kept(tmp_path):
+    checkout = prepare("HEAD", "own", tmp_path)
+    (checkout / "clients/python/tests/test_planted.py").write_text(
+        "import os\ndef test_flaky(): assert os.path.exists('ran') or os.mkdir('ran'), 'planted cause'"
+    )
+    with pytest.warns(UserWarning, match="test_flaky passed only when retried") as warned:
+        assert violations(checkout, ["test_planted.py"], []) == []
+    log = Path(str(warned[0].message).partition(" is in ")[2])
+    assert "AssertionError: planted cause" in log.read_text()
+    log.unlink()
 
 
 @pytest.mark.extended
