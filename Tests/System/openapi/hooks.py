@@ -20,6 +20,9 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
         lease = case.headers.get(name, "")
         if lease == "0" or "%" in lease:
             case.headers[name] = "task-7;91"
+    # The name of a lease is percent-encoded, which its pattern does not express.
+    if isinstance(case.query.get("lease"), str):
+        case.query["lease"] = case.query["lease"].replace("%", "%25")
     for name in ("If-Match", "If-None-Match"):
         if case.headers.get(name) == "0":
             case.headers[name] = '"7"'
@@ -104,9 +107,10 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
             if isinstance(entry, dict) and re.match(r"\d{4}-\d\d-\d\d[Tt]", str(entry.get("timestamp"))):
                 entry["timestamp"] = "2024" + entry["timestamp"][4:]
     # A revision is written without a fraction.
-    for comparison in case.body.get("compare") or [] if isinstance(case.body, dict) else []:
-        if isinstance(comparison, dict) and isinstance(comparison.get("revision"), float):
-            comparison["revision"] = int(comparison["revision"])
+    if isinstance(case.body, dict) and isinstance(case.body.get("compare"), list):
+        for comparison in case.body["compare"]:
+            if isinstance(comparison, dict) and isinstance(comparison.get("revision"), float):
+                comparison["revision"] = int(comparison["revision"])
     if "/backup" in case.path and isinstance(case.body, dict):
         # So are the numbers of a backup.
         for name, value in case.body.items():
