@@ -315,7 +315,7 @@ import Tiers
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.10.0"))
+        #expect(parse("--version") == .print("raftd 0.11.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {
