@@ -87,9 +87,7 @@ def test_only_wrong_results_have_changed(suite, checkout, programs, seed, tmp_pa
     if suite == "javascript":
         require_debian("nodejs")
     released = checkout(LAST_RELEASE)
-    baseline = "0.8" if LAST_RELEASE == "0.9" and suite in BROKEN_APPLICATIONS else LAST_RELEASE
-    client = checkout(baseline)
-    old = cleanup.enter_context(side.running(suite, client, binaries_of(LAST_RELEASE), released, tmp_path / "old"))
+    old = cleanup.enter_context(side.running(suite, released, binaries_of(LAST_RELEASE), released, tmp_path / "old"))
     new = cleanup.enter_context(side.running(suite, REPOSITORY, programs, released, tmp_path / "new"))
     check_that_programs_work(old, suite)
 
