@@ -2,6 +2,7 @@
 #define CLIBUV_SHIM_H
 
 #include <malloc.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/prctl.h>
@@ -72,6 +73,19 @@ static inline int clibuv_start(pid_t *child, char *const words[]) {
     status = posix_spawnp(child, words[0], NULL, &attributes, words, environ);
     posix_spawnattr_destroy(&attributes);
     return status;
+}
+
+/// Nonzero if a socket's peer has shut down its sending side, or the connection has failed.
+static inline int clibuv_has_peer_ended(int descriptor) {
+    // POLLRDHUP, which needs _GNU_SOURCE.
+    struct pollfd request = {descriptor, 0x2000, 0};
+    return poll(&request, 1, 0) > 0;
+}
+
+/// Nonzero if a socket's connection has failed. `poll` reports that for any set of events.
+static inline int clibuv_is_broken(int descriptor) {
+    struct pollfd request = {descriptor, 0, 0};
+    return poll(&request, 1, 0) > 0;
 }
 
 /// The length of a TCP socket's send queue; 0 on failure.

@@ -143,7 +143,10 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
         pending.append((request.body, completion))
     }
 
-    func submit(_: AdminRequest, then completion: @escaping (AdminResponse) -> Void) { completion(.done) }
+    func submit(_: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> () -> Void {
+        completion(.done)
+        return {}
+    }
     func audit(_: AuditEvent) {}
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("no test asks for the members") }
 

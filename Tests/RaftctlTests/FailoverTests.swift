@@ -157,6 +157,32 @@ import Tiers
         #expect(asked == [1, 1])
     }
 
+    @Test func aRejectedChangeIsUnknownAfterAnAttemptThatMayStillSucceed() throws {
+        let conflict = FakeNode.Reaction.refusal(.conflict, "conflict")
+        let (result, _) = try send(
+            write, effect: .independent, to: [.refusal(.gatewayTimeout, "outcome_unknown")], [conflict])
+        #expect(status(result) == ToolExit.outcomeUnknown)
+        let (certain, _) = try send(
+            write, effect: .independent, to: [.refusal(.serviceUnavailable, "unavailable")], [conflict])
+        #expect(try certain.get().status == .conflict)
+    }
+
+    @Test(.slow, arguments: [HTTPStatus.conflict, .forbidden])
+    func aRejectedChangeWaitsForTheNodesThatHaveNotResponded(rejection: HTTPStatus) throws {
+        func outcome(after first: FakeNode.Reaction, timeoutSeconds: Int = 60) throws
+            -> Result<HTTPClientResponse, ToolFailure>
+        {
+            try send(
+                write, effect: .independent, timeoutSeconds: timeoutSeconds, patienceMilliseconds: 1, to: [first],
+                [.refusal(rejection, "rejected")]
+            ).result
+        }
+        #expect(status(try outcome(after: .silence, timeoutSeconds: 1)) == ToolExit.outcomeUnknown)
+        #expect(try outcome(after: .late(.json(.ok, []), 200)).get().status == .ok)
+        let late = HTTPResponse.error(rejection, code: "rejected", message: "because")
+        #expect(status(try outcome(after: .late(late, 200))) != ToolExit.outcomeUnknown)
+    }
+
     @Test func aRefusedStatusEndsTheSearchForNodes() throws {
         let nodes = try NodeClients(Access())
         let node = try FakeNode(on: nodes.loop, [.written])

@@ -56,6 +56,8 @@ public struct ReplicaStatus: Sendable {
     public var spaceAlarms: [UInt64] = []
     public var backups: BackupState = BackupState()
     public var purges: PurgeState = PurgeState()
+    /// Those of the last configuration up to `commitIndex`.
+    public var committedMembers: [Member] = []
     /// True if this node belongs to a second cluster, and serves nothing.
     public var isSuspended: Bool = false
     public var purge: PurgeStatus = PurgeStatus()

@@ -1,3 +1,5 @@
+public import Raft
+
 // The problems of a node that withholds its own cluster from its clients.
 extension Trouble {
     /// - Parameters:
@@ -11,32 +13,22 @@ extension Trouble {
             cure: "If this persists, run \(command) against a member. To run it alone, restart it without \(flag)")
     }
 
-    /// The reason why a cluster of one must not serve beside the cluster of a listed peer.
-    public enum Separation: Sendable {
-        /// That cluster works, and has a member in this node's place.
-        case member
-        /// This node has no data.
-        case empty
-        /// This node has data, and is configured as part of that cluster.
-        case divided
-    }
-
-    /// - Parameters:
-    ///   - peer: a listed node, with its address.
-    ///   - command: adds this node.
-    public static func apart(_ name: String, _ kind: Separation, from peer: String, command: String) -> Trouble {
-        let head = "\(name) serves nothing: \(peer), listed in --peers or --join, belongs to another cluster"
-        let reset = "stop \(name), move its data directory away, start it again, and run"
+    /// - Parameter command: adds this node.
+    public static func apart(_ name: String, _ conflict: PeerConflict, command: String) -> Trouble {
+        let head = apartHead(name, conflict)
+        let choice = "Find out which cluster has your data. To keep this node's,"
+        let reset =
+            "To keep that cluster's instead, stop \(name), move its data directory away, start it again, and run"
         let alone = "restart \(name) without --peers and --join"
-        switch kind {
+        switch conflict.kind {
         case .member:
             return Trouble(
-                .critical, "\(head), which is working and counts \(name) as a member.",
+                .critical, "\(head), which counts \(name) as a member.",
                 cure: """
-                    To return to that cluster, \(reset) raftctl replace \(name) against a member. To keep this \
-                    node's data instead, stop the members of that cluster, or \(alone) at an address of its own
+                    \(choice) stop the members of that cluster or give \(name) an address of its own, and \(alone). \
+                    \(reset) raftctl replace \(name) against a member
                     """)
-        case .empty:
+        case .empty, .founder:
             return Trouble(
                 .critical, "\(head), and \(name) has no data.",
                 cure: """
@@ -47,10 +39,45 @@ extension Trouble {
             return Trouble(
                 .critical, "\(head), and \(name) has data of its own.",
                 cure: """
-                    To keep that cluster's data, \(reset) \(command) against a member. To keep this node's data, \
-                    do that to the other nodes instead, or \(alone)
+                    \(choice) give the other nodes empty data directories and add them with raftctl join, or \(alone). \
+                    \(reset) \(command) against a member
                     """)
         }
+    }
+
+    /// The same for a node with data, if the other cluster stores none.
+    public static func apartFromUnused(_ name: String, _ conflict: PeerConflict) -> Trouble {
+        Trouble(
+            .critical, "\(apartHead(name, conflict)), which has no data.",
+            cure: """
+                Keep the directory of \(name). Stop all members of that cluster, start them with empty data \
+                directories, and add each with raftctl join against \(name). To run it alone, restart \(name) without \
+                --peers and --join
+                """)
+    }
+
+    private static func apartHead(_ name: String, _ conflict: PeerConflict) -> String {
+        """
+        \(name) serves nothing: \(conflict.nodeID) at \(conflict.address), listed in --peers or --join, belongs to \
+        another cluster
+        """
+    }
+
+    /// What a node knows of the listed peer that it waits for.
+    public enum AwaitedPeer: String, Sendable {
+        case hadCluster = "belonged to another cluster when it last responded"
+        case wasStarting = "has reported that it is starting, and may have data"
+        case mayHaveData = "has not reported that it is empty"
+    }
+
+    public static func awaitsPeer(_ name: String, at address: String, _ peer: AwaitedPeer) -> Trouble {
+        Trouble(
+            .critical,
+            "\(name) serves nothing: it waits for \(address), listed in --peers or --join, which \(peer.rawValue).",
+            cure: """
+                Make sure that this peer runs and is reachable. If it is gone for good, remove \(address) from --peers \
+                and --join on each node that waits for it, and restart them
+                """)
     }
 
     public static func renamed(_ name: String, from former: String, command: String) -> Trouble {

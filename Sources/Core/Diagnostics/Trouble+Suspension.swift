@@ -10,9 +10,10 @@ extension Trouble {
             lost. It serves nothing, and keeps the writes that it has acknowledged since.
             """,
             cure: """
-                To rejoin, stop it, move its data directory away, and start it with --join; if it was a member, run \
-                raftctl replace \(name) against another member. The file \(SuspensionFile.path) marks the directory; to read its \
-                writes, see docs/reference/cluster.md, "A suspended node"
+                The file \(SuspensionFile.path) marks the directory; to read or keep its writes, see \
+                docs/reference/cluster.md, "A suspended node". If the other cluster has your data, stop \(name), move \
+                its data directory away, and start it with --join; if it was a member, run raftctl replace \(name) \
+                against another member
                 """)
     }
 

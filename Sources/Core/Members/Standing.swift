@@ -12,7 +12,7 @@ public enum Standing: Sendable {
     case renamed
     /// It is a cluster of one, and is asking its listed peers whether it may serve. Requests wait for the result.
     case checking
-    /// It is a cluster of one, and its listed peers have the cluster that its clients expect. See ``PeerSurvey``.
+    /// It is a cluster of one, and a listed peer may have the cluster that its clients expect. See ``PeerFindings``.
     case apart
     case member
     case removed
@@ -53,7 +53,8 @@ public enum Standing: Sendable {
         case (.forming, .applied), (.joining, .applied), (.replacing, .applied), (.removed, .applied): .member
         case (.forming, .startedToJoin): .provisional
         case (.forming, .foundPredecessor): .renamed
-        case (.forming, .startedAlone), (.joining, .startedAlone), (.member, .startedAlone): .checking
+        case (.forming, .startedAlone), (.joining, .startedAlone), (.member, .startedAlone), (.apart, .startedAlone):
+            .checking
         case (.forming, .foundConflict), (.checking, .foundConflict), (.member, .foundConflict): .apart
         case (.provisional, .released), (.renamed, .released), (.checking, .released), (.apart, .released): .forming
         case (.provisional, .joined), (.renamed, .joined), (.apart, .joined): .member

@@ -68,6 +68,9 @@ extension Replica {
         case .administer(let admin):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handleAdminRequest(admin, header: request.header, token: token, now: now)
+        case .withdraw(let admin):
+            cancelChanges(now: now) { $0.isForwarded(admin, by: request.header.sender) }
+            reply(.administer(.done), to: request.header, token: token)
         }
     }
 
@@ -215,13 +218,17 @@ extension Replica {
             noteRequestFailure(failure, now: now)
             readIndexFailed(round: round, now: now)
         case .discovery(let purpose):
-            discover(now: now) { discovery.failed(purpose, reason: failure.reason, $0, now: now) }
+            discover(now: now) {
+                discovery.failed(purpose, reason: failure.reason, isStarting: failure.isStarting, $0, now: now)
+            }
         case .query(let query):
-            let result = Discovery.QueryResult.failure(failure.reason, isUnreadable: failure.isUnreadable)
+            let result: Discovery.QueryResult =
+                failure.isStarting
+                ? .starting(failure.reason) : .failure(failure.reason, isUnreadable: failure.isUnreadable)
             discover(now: now) { discovery.ended(query, result, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
-        case .administer(let id): adminSendFailed(id, now: now)
+        case .administer(let id): adminSendFailed(id, failure, now: now)
         case .leaseTime(let request):
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
         case .chunks(let number): stepChunks(.response(nil, id: number), now: now)

@@ -77,6 +77,7 @@ extension Replica {
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
         status.purges = stateMachine.purges
+        status.committedMembers = raft.committedConfiguration.configuration.members
         status.isSuspended = discovery.isSuspended
         status.removedDisks = stateMachine.removedDisks
         status.purge = purge.status

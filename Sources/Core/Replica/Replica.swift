@@ -159,6 +159,7 @@ public final class Replica {
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
         case .administer(let request, let id): administer(request, id: id, now: now)
+        case .abandon(let id): abandonAdminRequest(id, now: now)
         case .joinAnswered(let answer): discover(now: now) { _ in discovery.joinAnswered(answer, now: now) }
         case .probed(let context, let result): probed(context, result, now: now)
         case .releaseTold(let instance, let told): releaseTold(instance, told, now: now)
@@ -286,7 +287,7 @@ public final class Replica {
         refusesClients = !servesClients
         wantsSeal = true
         abandonOwnWrites()
-        endAdministration()
+        endAdministration(now: now)
         prepareTransfer(now: now)
     }
 

@@ -21,6 +21,8 @@ public struct ReplicaStart: Sendable {
     let isSuspended: Bool
     /// See ``RemovalFile``.
     let wasRemoved: Bool
+    /// See ``ConflictsFile``.
+    let conflicts: [PeerConflict]
     /// The contents that the log may have, as `FORMAT` tells it once the repairs are done.
     let logContents: FormatFile.LogContents
     /// Operations to be performed before the replica starts: they cut a torn tail and remove leftovers of a crash.
@@ -81,7 +83,7 @@ public struct ReplicaStart: Sendable {
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
             formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended,
-            wasRemoved: wasRemoved, logContents: raised,
+            wasRemoved: wasRemoved, conflicts: try ConflictsFile.read(from: image), logContents: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,

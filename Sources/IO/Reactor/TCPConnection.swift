@@ -129,6 +129,12 @@ public final class TCPConnection {
         set(TCP_USER_TIMEOUT, Int32(clamping: milliseconds), level: Int32(IPPROTO_TCP))
     }
 
+    /// True if the peer has closed its sending side, also if the bytes before that are still unread.
+    public var hasPeerEnded: Bool { hasReceivedEnd || isClosed || clibuv_has_peer_ended(descriptor) != 0 }
+
+    /// True if the peer has reset the connection, or TCP has given up on it.
+    public var isBroken: Bool { isClosed || clibuv_is_broken(descriptor) != 0 }
+
     /// The socket; -1 while there is none.
     var descriptor: Int32 {
         var descriptor: Int32 = -1

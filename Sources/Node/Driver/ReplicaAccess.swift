@@ -40,6 +40,15 @@ extension ReplicaAccess {
         }
     }
 
+    /// Executes an operator's request while its client waits. After a hang, the client may have given up long ago.
+    func administer(_ change: AdminRequest, by caller: Caller, _ handle: ResponseHandle) {
+        handle.confirmClient { [self] in
+            let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
+            audit(.administered(change.words, by: sender))
+            handle.onClose(submit(change) { handle.respond(Administration.response(to: $0)) })
+        }
+    }
+
     func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void) {
         submit(request, for: .completion(completion))
     }

@@ -164,9 +164,10 @@ final class ReplicaDriver: ReplicaAccess {
         receive(.peerRequest(message, token: token))
     }
 
-    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) {
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> () -> Void {
         let id = waiting.insert(.administrator(completion))
         receive(.administer(change, id: id))
+        return { [weak self] in self?.receive(.abandon(id: id)) }
     }
 
     /// Registers who waits for an answer, until the connection closes.

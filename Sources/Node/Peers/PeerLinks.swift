@@ -205,6 +205,10 @@ final class PeerLinks {
                 let line = response.body.prefix(200).prefix { $0 != UInt8(ascii: "\n") }
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
                 let reason = "responded with status \(response.status.code): \(text)"
+                // A proxy also responds with 503 for a node that is down.
+                if response.status == .serviceUnavailable, text.contains(StartupPorts.rejection) {
+                    return .sendFailed(context, .starting(reason: reason))
+                }
                 return .sendFailed(
                     context, response.status == .badRequest ? .unreadable(reason: reason) : .lost(reason: reason))
             }

@@ -300,9 +300,7 @@ final class APIServer {
         case .administer(let read):
             let change = try read(admitted)
             try authenticator.check(change, by: caller, from: handle.client)
-            let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
-            replica.audit(.administered(change.words, by: sender))
-            replica.submit(change) { handle.respond(Administration.response(to: $0)) }
+            replica.administer(change, by: caller, handle)
         case .tell(let response): handle.respond(response(replica.nodeState(clientAddress: clientAddress)))
         case .probe(let response): handle.respond(response(admitted, replica.nodeState(clientAddress: clientAddress)))
         case .handler(let handler): try perform(handler, admitted, handle, routes)
@@ -378,7 +376,8 @@ final class APIServer {
             if handle.connectionTag == nil, !message.isLinkCheck {
                 handle.connectionTag = message.header.sender.instance
             }
-            replica.submit(message, for: handle)
+            guard case .administer = message.body else { return replica.submit(message, for: handle) }
+            handle.confirmClient { [replica] in replica.submit(message, for: handle) }
         }
     }
 

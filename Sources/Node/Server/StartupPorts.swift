@@ -9,6 +9,9 @@ import Transport
 /// The ports of a node while it reads its log: `/livez` says that it lives, `/readyz` how far it is, and any other request is asked to come again.
 /// ``APIServer`` takes them over.
 final class StartupPorts {
+    /// Peers recognize a starting node of any release by these words.
+    static let rejection = "this node is starting"
+
     /// Nil without a client port.
     let client: HTTPServer?
     /// Nil for a standalone node.
@@ -58,7 +61,7 @@ final class StartupPorts {
     private static func policy(_ progress: String) -> RequestPolicy {
         var policy = RequestPolicy(bodyBytes: 0)
         policy.bodyRefusal = HTTPParseError(
-            .serviceUnavailable, code: "unavailable", "this node is starting: \(progress)",
+            .serviceUnavailable, code: "unavailable", "\(rejection): \(progress)",
             headers: [HTTPHeader("Retry-After", "1")])
         return policy
     }
@@ -72,7 +75,7 @@ final class StartupPorts {
         case "/readyz": return text(.serviceUnavailable, "log: failed: \(progress)\n")
         case "/raft/report": return MemberReport.starting(nodeID, progress)
         default:
-            return StreamRequest.response(to: .unavailable("this node is starting: \(progress)"), of: request)
+            return StreamRequest.response(to: .unavailable("\(rejection): \(progress)"), of: request)
         }
     }
 }

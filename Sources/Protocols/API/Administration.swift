@@ -14,7 +14,9 @@ public enum Administration {
 
     static func leave(_ request: APIRequest) throws(APIError) -> AdminRequest {
         try read(request) { (fields) throws(APIError) in
-            .leave(nodeID: try fields.member("node_id"), losesCopies: try fields.flag("lose_copies"))
+            .leave(
+                nodeID: try fields.member("node_id"), member: try fields.memberID("member_id"),
+                losesCopies: try fields.flag("lose_copies"))
         }
     }
 
@@ -77,6 +79,14 @@ private struct Fields {
             throw Fields.wrong(name, "is neither a node id nor an address: give \(NodeName.rule), or host:port")
         }
         return text
+    }
+
+    mutating func memberID(_ name: String) throws(APIError) -> Member.Number? {
+        guard let value = take(name), !value.isNull else { return nil }
+        guard let number = value.uint64.flatMap(Member.Number.init(exactly:)), number > 0 else {
+            throw Fields.wrong(name, "must be a number from member_ids in /raft/status")
+        }
+        return number
     }
 
     mutating func address(_ name: String) throws(APIError) -> String {

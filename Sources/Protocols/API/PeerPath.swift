@@ -20,7 +20,7 @@ public enum PeerPath: String, CaseIterable, Sendable {
         case .requestVote, .timeoutNow: self = .requestVote
         case .appendEntries, .heartbeat: self = .appendEntries
         case .readIndex, .renewLeases, .leaseTime: self = .readIndex
-        case .propose, .administer: self = .propose
+        case .propose, .administer, .withdraw: self = .propose
         case .installSnapshot: self = .installSnapshot
         case .chunks: self = .chunks
         }

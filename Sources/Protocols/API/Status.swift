@@ -22,6 +22,12 @@ enum Status {
             json.pair("peer_addrs") { json in
                 for member in members { if let nodeID = member.nodeID { json.pair(named: nodeID, member.address) } }
             }
+            json.pair("member_ids") { json in
+                for member in status.committedMembers {
+                    json.key(member.name)
+                    json.value(UInt64(member.number))
+                }
+            }
             json.list("learners", members.filter(\.isLearner).map(\.name))
             json.list("promoting", members.filter(\.isToBePromoted).map(\.name))
             json.pair("is_learner", status.isLearner)

@@ -13,6 +13,8 @@ public protocol EtcdChannel {
     /// The name of a request header with a condition that the call would ignore.
     var conditionHeader: String? { get }
 
+    /// Calls `confirmed` once the client is known to wait for the response, possibly at once, and never if it has gone.
+    func confirmClient(then confirmed: @escaping () -> Void)
     /// True if a message of this size needs a permit of the server's budget.
     func needsPermit(for byteCount: Int) -> Bool
     /// Calls `granted` once the budget has room, possibly at once, and never after the call has closed.
@@ -24,9 +26,11 @@ public protocol EtcdChannel {
     func finish(_ error: EtcdError?)
 }
 
-/// The defaults suit a channel without a budget or condition headers.
+/// The defaults suit a channel without a socket, a budget or condition headers.
 extension EtcdChannel {
     public var conditionHeader: String? { nil }
+
+    public func confirmClient(then confirmed: @escaping () -> Void) { confirmed() }
 
     public func needsPermit(for _: Int) -> Bool { false }
 

@@ -27,7 +27,9 @@ extension EtcdServer {
 
     func removeMember(_ request: MemberRequest, _ call: EtcdCall) throws(EtcdError) {
         guard let member = node.member(withEtcdID: request.id) else { throw .memberNotFound }
-        administer(.leave(nodeID: member.name), call) { self.tellMembers(call, without: request.id) }
+        administer(.leave(nodeID: member.name, member: member.number), call) {
+            self.tellMembers(call, without: request.id)
+        }
     }
 
     func promoteMember(_ request: MemberRequest, _: EtcdCall) throws(EtcdError) {
@@ -45,9 +47,11 @@ extension EtcdServer {
     }
 
     private func administer(_ change: AdminRequest, _ call: EtcdCall, then step: @escaping () -> Void) {
-        replica.audit(.administered(change.words, by: call.caller.name))
-        replica.submit(change) {
-            if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
+        call.channel?.confirmClient { [replica] in
+            replica.audit(.administered(change.words, by: call.caller.name))
+            call.onEnd = replica.submit(change) {
+                if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
+            }
         }
     }
 

@@ -3,7 +3,8 @@ import Bytes
 /// The bodies that carry what an operator asked of another node than the leader:
 ///
 ///     0x09 Administer  1 join, node id (text), address (text), learner (1); or 2 leave, node id; or 3 transfer, node id;
-///                      or 4 replace, node id, instance (16); 5 and 6 are 2 and 4 that may lose copies of contents
+///                      or 4 replace, node id, instance (16); 5 and 6 are 2 and 4 that may lose copies of contents;
+///                      or 7 leave, node id, member number (4), may lose copies (1)
 ///     0x89 its answer  0 done; or an ``AdminRefusal/Code`` (1), message (text)
 extension PeerCodec {
     private enum Tag: UInt8 {
@@ -13,6 +14,7 @@ extension PeerCodec {
         case replace = 4
         case leaveLosingCopies = 5
         case replaceLosingCopies = 6
+        case leaveByNumber = 7
     }
 
     private static let done: UInt8 = 0
@@ -24,7 +26,12 @@ extension PeerCodec {
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
             writer.append(text: address, maximum: maximumAddressSize)
             writer.append(asLearner)
-        case .leave(let nodeID, let losesCopies):
+        case .leave(let nodeID, let member?, let losesCopies):
+            writer.append(Tag.leaveByNumber.rawValue)
+            writer.append(text: nodeID, maximum: maximumNodeIDSize)
+            writer.append(member)
+            writer.append(losesCopies)
+        case .leave(let nodeID, nil, let losesCopies):
             writer.append((losesCopies ? Tag.leaveLosingCopies : .leave).rawValue)
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
         case .transfer(let nodeID):
@@ -46,6 +53,9 @@ extension PeerCodec {
             let address = try reader.text("address", maximum: maximumAddressSize)
             return .join(nodeID: nodeID, address: address, asLearner: try reader.boolean("learner"))
         case .leave, .leaveLosingCopies: return .leave(nodeID: nodeID, losesCopies: tag != .leave)
+        case .leaveByNumber:
+            let member = try reader.uint32("member")
+            return .leave(nodeID: nodeID, member: member, losesCopies: try reader.boolean("loses copies"))
         case .transfer: return .transfer(to: nodeID)
         case .replace, .replaceLosingCopies:
             return .replace(nodeID: nodeID, instance: try reader.randomID("instance"), losesCopies: tag != .replace)

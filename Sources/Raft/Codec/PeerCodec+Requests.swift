@@ -22,6 +22,8 @@ import Bytes
 ///    17 Suspend, see `PeerCodec+Invitations.swift`
 ///    18 JoinCheck      is a callback (1), then its address (text)
 ///    19 Affiliation    nothing
+///    20 DataCheck      nothing
+///    21 Withdraw       as 9
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -46,6 +48,8 @@ extension PeerCodec {
         case suspend = 17
         case joinCheck = 18
         case affiliation = 19
+        case dataCheck = 20
+        case withdraw = 21
     }
 
     private enum VoteFlags {
@@ -82,7 +86,10 @@ extension PeerCodec {
         case .invite: .invite
         case .ping: .ping
         case .suspend: .suspend
-        case .joinCheck(let check): check == .affiliation ? .affiliation : .joinCheck
+        case .joinCheck(.affiliation): .affiliation
+        case .joinCheck(.data): .dataCheck
+        case .joinCheck: .joinCheck
+        case .withdraw: .withdraw
         }
     }
 
@@ -96,7 +103,7 @@ extension PeerCodec {
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
         case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend, .joinCheck:
+            .ping, .suspend, .joinCheck, .withdraw:
             256
         }
     }
@@ -122,12 +129,12 @@ extension PeerCodec {
         case .invite(let invitation): append(invitation, to: &writer)
         case .ping(let ping): append(ping, to: &writer)
         case .suspend(let request): append(request, to: &writer)
-        case .joinCheck(.affiliation): break
+        case .joinCheck(.affiliation), .joinCheck(.data): break
         case .joinCheck(let check):
             writer.append(check != .target)
             if case .callback(let address) = check { writer.append(text: address, maximum: maximumAddressSize) }
         case .chunks(let request): append(request, to: &writer)
-        case .administer(let request): append(request, to: &writer)
+        case .administer(let request), .withdraw(let request): append(request, to: &writer)
         }
     }
 
@@ -163,12 +170,14 @@ extension PeerCodec {
         case .ping: return .ping(try readPing(from: &reader))
         case .suspend: return .suspend(try readSuspensionRequest(from: &reader))
         case .affiliation: return .joinCheck(.affiliation)
+        case .dataCheck: return .joinCheck(.data)
         case .joinCheck:
             guard try reader.boolean("callback") else { return .joinCheck(.target) }
             return .joinCheck(.callback(address: try reader.text("address", maximum: maximumAddressSize)))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))
+        case .withdraw: return .withdraw(try readAdminRequest(from: &reader))
         }
     }
 

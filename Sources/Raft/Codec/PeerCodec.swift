@@ -6,7 +6,7 @@ import Bytes
 ///
 ///     magic               4   "RAFT"
 ///     protocol version    1   2
-///     kind                1   1...17 a request, 0x81...0x90 its response, 0xFF a refusal
+///     kind                1   1...21 a request, 0x81...0x90 its response, 0xFF a refusal
 ///     cluster id         16   zeros: none yet
 ///     sender's instance  16
 ///     sender's node id    -   text of 1...255 bytes

@@ -43,6 +43,8 @@ public enum Event: Sendable {
     /// at once if the target is unreachable, has no space or is corrupt, otherwise after the longest election timeout. Nothing may be
     /// proposed while `raft.isHandingOver`, which begins when the target has answered.
     case transfer(to: Member.Number)
+    /// Gives up a change of the voters that is not in force yet, or a transfer whose target has not been told.
+    case cancelChange
     /// Steps down in favor of one of `raft.successors`, and starts no election for several election timeouts.
     case resign(to: Member.Number)
     /// The leader's port refused a connection, so its process has probably ended. This node starts an election within milliseconds

@@ -166,6 +166,11 @@ extension Raft {
             deadline: now.advanced(byMilliseconds: silenceMilliseconds))
     }
 
+    mutating func cancelChange() {
+        quorumProof = nil
+        if transfer?.isTold == false { giveUpTransfer() }
+    }
+
     /// Puts the change in force as soon as its proof is complete, or gives it up after its deadline.
     mutating func settleQuorumProof(now: Instant) {
         guard let proof = quorumProof else { return }

@@ -80,6 +80,7 @@ extension Raft {
         guard canTransfer(to: progress, now: now) else { return giveUpTransfer() }
         guard isHandingOver, progress.matchIndex == log.lastIndex else { return }
         transfer?.isTold = true
+        handoverTerm = currentTerm
         send(.timeoutNow, to: member)
     }
 

@@ -85,6 +85,9 @@ public struct Raft: Sendable {
     var outpacedSince: Instant?
     var readRounds = ReadRounds()
     var transfer: Transfer?
+    /// The last term in which this node has told a transfer's target to start an election. It can do so at any time in
+    /// that term, also after the transfer has failed here.
+    public internal(set) var handoverTerm: Term = 0
     var quorumProof: QuorumProof?
     /// Bytes of commands that were appended here and are not committed yet.
     public internal(set) var uncommittedBytes = 0
@@ -172,6 +175,7 @@ public struct Raft: Sendable {
         case .dismissed(let number): dismissedNumber = number
         case .reconfigure(let configuration): reconfigure(configuration, now: now)
         case .transfer(let member): transfer(to: member, now: now)
+        case .cancelChange: cancelChange()
         case .resign(let member): resign(to: member, now: now)
         case .leaderRefused(let leader, let term): leaderRefused(leader, term: term, now: now)
         // discarded: the replica has looked at the term before
@@ -235,7 +239,7 @@ public struct Raft: Sendable {
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend, .joinCheck:
+            .ping, .suspend, .joinCheck, .withdraw:
             preconditionFailure("not a message of the engine: \(request.body)")
         }
     }

@@ -24,6 +24,14 @@ extension Formation {
             listedAddress: listedAddress, ownEntry: ownEntry)
     }
 
+    /// True once every listed address has responded, or failed to.
+    public var hasTriedAll: Bool { contacts.allSatisfy(\.wasTried) }
+
+    /// True if the peer at this address is empty, and has the same list.
+    public func agrees(at address: String) -> Bool {
+        zip(peers, contacts).contains { $0.address == address && $1.standing == .agreed }
+    }
+
     // MARK: The verdict
 
     /// The present state. It may change with every answer: a peer that turns out to belong to a cluster ends ``State/ready(_:)``.
@@ -33,7 +41,7 @@ extension Formation {
         let met = 1 + contacts.count { $0.standing == .agreed }
         let members = 1 + otherMembers.count
         let quorum = needsEverybody ? members : members / 2 + 1
-        if let record = membershipRecord, contacts.allSatisfy(\.wasTried) { return .refused(.formerMember(record)) }
+        if let record = membershipRecord, hasTriedAll { return .refused(.formerMember(record)) }
         if met >= quorum, membershipRecord == nil { return .ready(provisionalConfiguration) }
         if let disagreement = disagreements.first {
             return .refused(.differentMembers(disagreement))

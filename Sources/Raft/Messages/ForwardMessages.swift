@@ -41,7 +41,9 @@ public enum ReadIndexResponse: Sendable, Equatable {
 /// An operator's request to the cluster, passed on to its leader.
 public enum AdminRequest: Sendable, Equatable {
     case join(nodeID: String, address: String, asLearner: Bool)
-    case leave(nodeID: String, losesCopies: Bool = false)
+    /// - Parameter member: the one that is meant, so that a late copy of the request never removes a later member with
+    ///   that ID. `nil` means the present one, and is all that releases before 0.11 read.
+    case leave(nodeID: String, member: Member.Number? = nil, losesCopies: Bool = false)
     /// Replaces a member whose disk is lost by an empty node with the same id.
     /// - Parameter instance: the lost disk, as the node that was asked knows it; `.none` if it was removed already. So a late duplicate of
     ///   the request never removes the new node.
@@ -52,7 +54,7 @@ public enum AdminRequest: Sendable, Equatable {
     /// True if a disk is to go although no majority of the others has the contents of all heaps.
     public var losesCopies: Bool {
         switch self {
-        case .leave(_, let losesCopies), .replace(_, _, let losesCopies): losesCopies
+        case .leave(_, _, let losesCopies), .replace(_, _, let losesCopies): losesCopies
         case .join, .transfer: false
         }
     }

@@ -42,12 +42,14 @@ public enum JoinCheck: Sendable, Equatable {
     case target
     /// From a lone node that lists the recipient. The response is an ``Affiliation``. Needs release 0.10.
     case affiliation
+    /// The response has the reason why the recipient's cluster may store data, if there is one. Needs release 0.11.
+    case data
 }
 
 /// The response to ``JoinCheck/affiliation``: the cluster that a node has, or is about to form.
 public struct Affiliation: Sendable, Equatable {
     public enum Kind: UInt8, Sendable {
-        /// It waits to join a cluster, or is out of service.
+        /// It waits to join a cluster, or is out of service. If it keeps a cluster's data, `peers` are its members.
         case waiting = 0
         /// It has no data, and would form a cluster with `peers`, if there are any.
         case founder = 1
@@ -71,4 +73,7 @@ public struct Affiliation: Sendable, Equatable {
         self.isAddressExplicit = isAddressExplicit
         self.peers = peers
     }
+
+    /// True if the node has no data.
+    public var isEmpty: Bool { kind == .founder || kind == .waiting && peers.isEmpty }
 }

@@ -23,6 +23,8 @@ public struct PeerRequest: Sendable, Equatable {
         /// TimeoutNow: the recipient is to start an election at once (thesis 3.10).
         case timeoutNow
         case administer(AdminRequest)
+        /// The sender no longer waits for this request, so the recipient must not begin it. Needs release 0.11.
+        indirect case withdraw(AdminRequest)
         indirect case chunks(ChunkRequest)
         case invite(Invitation)
         case ping(Ping)

@@ -207,7 +207,9 @@ final class StubReplica: ReplicaAccess {
     // MARK: Of the cluster port, which no test here opens
 
     func submit(_: PeerRequest, for _: ResponseHandle) { preconditionFailure("no node asks") }
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) { preconditionFailure("no operator asks") }
+    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
+        preconditionFailure("no operator asks")
+    }
     func noteSlowTransfer(with _: InstanceID, isCongested _: Bool) { preconditionFailure("no node connects") }
     func connectionClosed(by _: InstanceID) { preconditionFailure("no node connects") }
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }

@@ -66,6 +66,9 @@ enum Samples {
         request(header, .joinCheck(.callback(address: "b:2"))),
         request(header, .joinCheck(.target)),
         request(header, .joinCheck(.affiliation)),
+        request(header, .joinCheck(.data)),
+        request(header, .administer(.leave(nodeID: "n3", member: 5, losesCopies: true))),
+        request(header, .withdraw(.transfer(to: "n2"))),
     ]
 
     static let responses: [PeerResponse] = [

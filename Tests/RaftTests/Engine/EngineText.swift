@@ -68,7 +68,7 @@ enum EngineText {
         case .heartbeat(let heartbeat): "heartbeat round \(heartbeat.round) commit \(heartbeat.leaderCommit)"
         case .timeoutNow: "TimeoutNow"
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend, .joinCheck:
+            .ping, .suspend, .joinCheck, .withdraw:
             "not of the engine"
         }
     }

@@ -42,11 +42,29 @@ private final class Admin {
             if site.members.count > 1 { steps.append(retire) }
             if site.members.count > 2 { steps += [rename, loseDisk, restoreMember] }
             try pick(steps)()
+            try outage()
         }
         if site.members.count > 1, pick([false, true]) { try loseMajority() }
     }
 
     // MARK: Steps
+
+    /// Some members are down or hang for any time, and start slowly. No other node may begin to serve meanwhile.
+    private func outage() throws {
+        guard pick([false, false, true]) else { return }
+        let victims = site.members.shuffled(using: &random).prefix(pick([1, 1, site.members.count]))
+        let hangs = pick([false, true])
+        let length: UInt64 = pick([300, 3_000, 14_000, 25_000])
+        site.note("\(victims.map { site.nodes[$0].nodeID }) \(hangs ? "hang" : "are down") for \(length) ms")
+        victims.forEach(hangs ? simulation.pause : simulation.kill)
+        simulation.run(forMilliseconds: length)
+        for place in victims {
+            simulation.resume(place)
+            simulation.start(place, loadingMilliseconds: pick([0, 50, 4_000]))
+        }
+        simulation.run(forMilliseconds: 4_000)
+        try site.requireService(after: "an outage")
+    }
 
     private func runAlone(_ place: Int) {
         site.hidden = [place]
@@ -103,6 +121,7 @@ private final class Admin {
         pause()
         try site.requireService(after: site.flags.contains(.join(newcomers[0])) ? "chained starts" : "a start")
         for place in newcomers {
+            if site.firewall == nil { try outage() }
             try join(place)
             if place == newcomers.last, pick([false, false, true]) { try leave(site.members[0]) }
             try site.requireService(after: "a join")
@@ -138,6 +157,7 @@ private final class Admin {
         try site.requireService(after: "a change of --node-id")
         simulation.run(forMilliseconds: 1_500)
         try site.require(simulation.reason(place).contains("--node-id \(name)"), "the old ID is not named")
+        try outage()
         try join(place)
         try site.requireService(after: "the join of a renamed node")
     }
@@ -177,6 +197,9 @@ private final class Admin {
         // An election does not release it.
         if pick([false, true]) { site.start(pick(site.members)) }
         simulation.run(forMilliseconds: pick([2_000, 15_000]))
+        try outage()
+        // It learns within a second that its peers are back.
+        simulation.run(forMilliseconds: 1_500)
         try follow(simulation.reason(place), for: place)
         try join(place)
         try site.requireService(after: "the replacement of a restored member")

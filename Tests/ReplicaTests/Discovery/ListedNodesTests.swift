@@ -55,7 +55,10 @@ import Tiers
                 simulation.replica(place).troubles.first { $0.message.contains("another cluster") })
             #expect(trouble.severity == .critical && trouble.cure.contains("raftctl join"))
         }
-        for place in 1...2 { simulation.kill(place) }
+        for place in 1...2 { simulation.loseDisk(of: place) }
+        simulation.run(forMilliseconds: 20_000)
+        #expect(simulation.reason(0).contains("If it is gone for good, remove n2:7000 from --peers"))
+        simulation.startAll()
         try simulation.wait { simulation.isReady(0) }
         #expect(try simulation.get("key", at: 0) == "value")
     }
@@ -88,9 +91,76 @@ import Tiers
             simulation.reason(0).contains("raftctl replace n1") && simulation.reason(0).contains("stop the members"))
         #expect(try simulation.refusal(of: .join(simulation.nodes[1]), at: 0).message == simulation.reason(0))
         try simulation.put("key", "new", at: 1)
-        simulation.kill(2)
+        // Neither a cluster without a leader, nor silence, nor a power failure releases it.
+        for step in [{ simulation.kill(2) }, { simulation.kill(1) }, { simulation.restart(0) }] {
+            step()
+            simulation.run(forMilliseconds: 15_000)
+            try #require(try simulation.ask(.get("key"), at: 0).isUnavailable)
+        }
+        // The operator does, for good.
+        for peers in [[], nil] as [[PeerSpecification]?] {
+            simulation.nodes[0].peers = peers
+            simulation.restart(0)
+            #expect(try simulation.get("key", at: 0) == "old")
+            simulation.run(forMilliseconds: 100)
+        }
+    }
+
+    @Test(.slow) func aRestoredMemberServesOnceAllPeersSayThatItIsNoMember() throws {
+        var settings = SimulationSettings()
+        settings.hasSeveralClusters = true
+        let simulation = try Simulation.formed(settings)
+        try simulation.put("key", "old", at: 0)
+        try #require(try simulation.get("key", at: 0) == "old")
+        simulation.restore(try simulation.replica(0).stateMachine, at: 0)
+        simulation.run(forMilliseconds: 3_000)
+        simulation.start(0)
+        try simulation.wait { simulation.reason(0).contains("counts n1 as a member") }
+        try simulation.change(.leave(nodeID: "n1"), at: 1)
         try simulation.wait { simulation.reason(0).contains("Each cluster accepts writes") }
         #expect(try simulation.get("key", at: 0) == "old")
+    }
+
+    /// Two fresh nodes may form a cluster while the third is down.
+    @Test(.slow) func theOnlyNodeWithDataIsToldToKeepIt() throws {
+        let simulation = try Simulation.loneNodes(3)
+        try simulation.put("key", "value", at: 0)
+        simulation.kill(0)
+        for node in simulation.nodes { node.peers = nil }
+        for place in 1...2 {
+            simulation.loseDisk(of: place)
+            simulation.start(place)
+        }
+        try simulation.wait { (1...2).allSatisfy(simulation.isReady) }
+        simulation.start(0)
+        try simulation.wait { simulation.reason(0).contains("which has no data. Keep the directory of n1") }
+        try simulation.put("key", "other", at: 1)
+        try simulation.wait { simulation.reason(0).contains("Find out which cluster has your data") }
+        for place in 1...2 { simulation.loseDisk(of: place) }
+        simulation.startAll()
+        try simulation.wait { simulation.reason(0).isEmpty }
+        for place in 1...2 { try simulation.change(.join(simulation.nodes[place]), at: 0) }
+        #expect(try simulation.get("key", at: 2) == "value")
+    }
+
+    @Test(.slow, arguments: [false, true]) func nodesThatHaveRunAloneWaitForEveryPeer(isSecondFresh: Bool) throws {
+        let simulation = try Simulation.loneNodes(3)
+        for node in simulation.nodes {
+            simulation.kill(node.place)
+            node.peers = nil
+        }
+        if isSecondFresh { simulation.wipe(1) }
+        for place in 0...1 { simulation.start(place) }
+        simulation.run(forMilliseconds: 20_000)
+        #expect(try (0...1).allSatisfy { try simulation.ask(.put("key", "lost"), at: $0).isUnavailable })
+        #expect(simulation.reason(0).contains("If it is gone for good, remove n3:7000 from --peers"))
+        for place in 0...1 {
+            simulation.nodes[place].peers = [
+                PeerSpecification(nodeID: nil, address: simulation.nodes[1 - place].address)
+            ]
+            simulation.restart(place)
+        }
+        try simulation.awaitMembers(["n1", "n2"], at: 0)
     }
 
     @Test(.slow, arguments: [false, true]) func aLoneNodeWithUnreachablePeersServesAndKeepsItsData(isCutOff: Bool)

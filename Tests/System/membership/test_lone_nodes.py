@@ -1,13 +1,28 @@
 """Clusters of one that have data, beside the cluster of their listed peers."""
 
 import pytest
-from testbed.support.callers import api
-from testbed.support.commands import output_of
+from testbed.node import Site
+from testbed.support.callers import api, peer
+from testbed.support.commands import output_of, shared_library
 from testbed.support.healing import until_served
-from testbed.support.waiting import wait_logged
+from testbed.support.waiting import eventually, wait_logged, wait_voters
 
 pytestmark = pytest.mark.extended
 FOUND = "listed in --peers or --join"
+GATED_START = """
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+int lstat(const char *path, struct stat *status) {
+    __typeof__(lstat) *next = dlsym(RTLD_NEXT, "lstat");
+    while (strstr(path, "/was_removed") && access(getenv("START_GATE"), F_OK) == 0) usleep(10000);
+    return next(path, status);
+}
+"""
+"""A node looks for that file after it has read its log."""
 
 
 def listed(*nodes):
@@ -68,3 +83,65 @@ def test_the_data_of_a_node_that_is_apart_can_be_saved_without_its_peers(program
     saved = tmp_path / "saved"
     output_of(programs.raftctl, command, saved, "--endpoints", stray.cluster_address, "--timeout", "60")
     assert b"only-here" in saved.read_bytes()
+
+
+def wait_rejection(node, text):
+    def rejects():
+        answer = node.ask("/v1/kv/key", timeout=30)
+        assert answer is None or answer.status == 503, answer
+        return answer is not None and text in answer.text
+
+    eventually(f"{node.node_id} to report {text!r}", rejects)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("is_fresh", [False, True])
+def test_empty_nodes_wait_for_the_node_with_data_through_a_power_failure(new_cluster, is_fresh):
+    cluster = lone_nodes(new_cluster, 3)
+    first, *empty = cluster.nodes
+    assert api(first).put("key", "value").status == 201
+    cluster.stop()
+    for node in cluster.nodes:
+        node.peers = [listed(other) for other in cluster.nodes if other is not node]
+        if is_fresh and node is not first:
+            node.wipe()
+    cluster.start([first], timeout=60)
+    for node in empty:
+        node.start()
+        stored = node.directory / "conflicts"
+        eventually("a stored conflict", lambda path=stored: path.exists() and first.node_id in path.read_text())
+    for node in cluster.nodes:
+        node.kill()
+    for node in empty:
+        node.start()
+    for node in empty:
+        wait_rejection(node, f"If it is gone for good, remove {first.cluster_address} from --peers")
+    first.start()
+    assert until_served(api(first).get, "key").text == "value"
+    for node in empty:
+        assert peer(first).change("join", node_id=node.node_id, addr=node.cluster_address).status == 200
+    wait_voters(cluster, 3)
+    eventually("the files to go", lambda: not any((node.directory / "conflicts").exists() for node in empty))
+
+
+@pytest.mark.ci
+def test_fresh_nodes_form_no_cluster_beside_a_node_that_is_starting(new_cluster, tmp_path):
+    cluster, gate = new_cluster(), tmp_path / "gate"
+    slow, *fresh = cluster.nodes
+    slow.peers, peers = [], slow.peers
+    cluster.start([slow], timeout=60)
+    assert api(slow).put("key", "value").status == 201
+    slow.stop()
+    slow.peers = peers
+    slow.site = Site(launcher=("env", f"LD_PRELOAD={shared_library(GATED_START, tmp_path)}", f"START_GATE={gate}"))
+    gate.touch()
+    slow.start()
+    eventually("it to be starting", lambda: (answer := slow.ask("/readyz")) and "log: failed" in answer.text)
+    for node in fresh:
+        node.start()
+    for node in fresh:
+        wait_rejection(node, f"waits for {slow.cluster_address}, listed in --peers or --join, which has reported")
+    gate.unlink()
+    assert until_served(api(slow).get, "key").text == "value"
+    for node in fresh:
+        wait_rejection(node, "already exists")

@@ -9,7 +9,7 @@ extension Discovery {
         // A node whose log holds an entry waits for a leader instead.
         if !view.hasEntries { askPeers(now: now) }
         if case .refused? = formation?.formation.state { handle(.expectsCluster) }
-        if standing == .renamed, !view.hasEntries, case .ready? = formation?.formation.state { return }
+        if !view.hasEntries, postponeFormation() { return }
         guard let state = formation?.takeNews(now: now) else { return }
         switch state {
         case .gathering: break
@@ -39,6 +39,26 @@ extension Discovery {
         }
     }
 
+    /// Returns true if no cluster may form now, whatever majority has met.
+    private func postponeFormation() -> Bool {
+        guard let current = formation?.formation else { return false }
+        let hasFindings = current.peers.contains { findings.concern($0.address) }
+        if hasFindings { handle(.expectsCluster) }
+        // A peer that is merely starting is usual.
+        reportWait(findings.conflicts.isEmpty ? nil : awaitedPeer)
+        switch current.state {
+        case .awaitingLeader, .refused: return false
+        case .gathering, .ready:
+            if hasFindings, reported.hasMetMajority {
+                reported.hasMetMajority = false
+                formation?.forgetNews()
+                outputs.append(.engine(.bootstrap(.none)))
+            }
+            // The response of a peer that is starting may come after those of a majority.
+            return hasFindings || standing == .renamed || !current.hasTriedAll
+        }
+    }
+
     /// The time of the next questions to peers.
     func formationDeadline(now: Instant) -> Instant {
         guard !isDiscarding, let formation else { return .never }
@@ -64,6 +84,10 @@ extension Discovery {
             return
         }
         formation?.answered(address, response, header: header)
+        findings.noteResponse(from: header.clusterID, at: address)
+        guard header.clusterID != .none else { return }
+        findings.confirm(
+            PeerConflict(.empty, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID))
     }
 
     public func answer(_ hello: Hello, _ header: PeerHeader, _ view: View) -> HelloResponse {

@@ -12,6 +12,7 @@ extension Discovery {
         case .suspend(let order): body = answer(order, header: header, view)
         case .joinCheck(.target): body = .joinCheck(joinTarget)
         case .joinCheck(.affiliation): body = .affiliation(answerAffiliation(to: header.sender, view))
+        case .joinCheck(.data): body = .joinCheck(view.isUnused ? nil : "it has data, or is not up to date")
         case .joinCheck(.callback(let address)) where header.recipient == identity.instance:
             // A member also looks for its leader at the listed addresses.
             return callBack(
@@ -25,12 +26,17 @@ extension Discovery {
     public func ended(_ query: Query, _ result: QueryResult, _ view: View, now: Instant) {
         switch query {
         case .affiliation(let address): affiliationEnded(result, at: address, view, now: now)
+        case .data(let address):
+            survey?.unused.remove(address)
+            if case .response(let response) = result, response.body == .joinCheck(nil) {
+                survey?.unused.insert(address)
+            }
         case .callback(let leader, let token, let remaining, let firstFailure):
             let failure: String? =
                 switch result {
                 case .response(let response):
                     response.header.sender == leader.sender ? nil : "\(response.header.sender) responds there"
-                case .failure(let reason, _): reason
+                case .failure(let reason, _), .starting(let reason): reason
                 }
             callBack(
                 leader, token: token, at: failure == nil ? [] : remaining, failure: failure.map { firstFailure ?? $0 })

@@ -11,7 +11,7 @@ extension Discovery {
         // Nodes with `--auto-join` have no order among themselves, so the operator chooses the cluster that stays.
         case .provisional: joinChain.isFounder || settings.join == nil
         // Among empty clusters too.
-        case .apart: !takeover.hasData && survey?.conflicts.contains(where: \.hasData) == false
+        case .apart: !takeover.hasData && !findings.mayInvolveData
         default: !standing.isWithdrawn
         }
     }
@@ -78,9 +78,35 @@ extension Discovery {
             return .renamed(identity.nodeID, from: former.nodeID, command: join)
         case .suspended: return .suspended(identity.nodeID)
         case .apart:
-            return survey?.conflicts.first.map { .apart(identity.nodeID, $0.kind, from: $0.peer, command: join) }
+            if let awaitedPeer { return awaitedPeer }
+            if let unused = findings.conflicts.first(where: { survey?.unused.contains($0.address) == true }) {
+                return .apartFromUnused(identity.nodeID, unused)
+            }
+            return (currentConflict ?? findings.conflicts.first).map { .apart(identity.nodeID, $0, command: join) }
         case .forming, .joining, .replacing, .checking, .member, .removed, .restarting: return nil
         }
+    }
+
+    /// A conflict with a peer that responds, and may have data.
+    private var currentConflict: PeerConflict? {
+        findings.conflicts.first { $0.kind != .founder && !findings.unreachable.contains($0.address) }
+    }
+
+    /// The problem of a node that only a listed peer's response can release; `nil` if there is none, or another.
+    var awaitedPeer: Trouble? {
+        guard !findings.isEmpty, currentConflict == nil else { return nil }
+        if let conflict = findings.conflicts.first(where: { $0.kind != .founder }) {
+            return .awaitsPeer(identity.nodeID, at: conflict.address, .hadCluster)
+        }
+        if let address = findings.starting.first { return .awaitsPeer(identity.nodeID, at: address, .wasStarting) }
+        return survey?.undecided.map { .awaitsPeer(identity.nodeID, at: $0, .mayHaveData) }
+    }
+
+    /// Logs a new reason to wait.
+    func reportWait(_ trouble: Trouble?) {
+        guard let trouble, trouble != reported.wait else { return }
+        reported.wait = trouble
+        report(takeover.hasData ? .error : .warning, "\(trouble)")
     }
 
     /// For advice. The default address often does not resolve.

@@ -20,7 +20,12 @@ extension Discovery {
     func askForAffiliations() {
         for address in listedAddresses where survey?.pending.insert(address).inserted == true {
             outputs.append(.query(.joinCheck(.affiliation), to: address, .affiliation(address: address)))
+            if takeover.hasData, findings[address] != nil { askForData(at: address) }
         }
+    }
+
+    private func askForData(at address: String) {
+        outputs.append(.query(.joinCheck(.data), to: address, .data(address: address)))
     }
 
     /// A founder that lists this node is reachable, so its affiliation need not wait for the next round.
@@ -41,6 +46,10 @@ extension Discovery {
             return (.founder, mayStartAfresh(view) ? survey.formation.otherMembers : [])
         }
         if let survey, isStartingAfresh { return (.founder, survey.formation.otherMembers) }
+        if standing == .removed || standing == .suspended {
+            // A nameless entry would mean that the cluster awaits a founder.
+            return (.waiting, view.configuration.members.map { .init(nodeID: $0.name, address: $0.address) })
+        }
         guard !standing.isWithdrawn else { return (.waiting, []) }
         guard view.isFormed else {
             guard let formation, !isJoining, !settings.healing.joinsPeers else { return (.waiting, []) }
@@ -54,53 +63,67 @@ extension Discovery {
     func affiliationEnded(_ result: QueryResult, at address: String, _ view: View, now: Instant) {
         survey?.pending.remove(address)
         guard isSurveying, view.hasNeverGrown else { return }
-        survey?.expire(at: address, now: now)
         survey?.olderReleases.remove(address)
         switch result {
-        case .failure(_, isUnreadable: false):
+        case .failure(_, isUnreadable: false), .starting:
+            survey?.empty.remove(address)
+            findings.noteFailure(at: address)
+            // A node that serves its data continues to.
+            if case .starting = result, !takeover.hasData || standing != .member { findings.noteStarting(at: address) }
             // The peer may be restarting to form a cluster with this node, which a write here would prevent.
             if mayStartAfresh(view) { survey?.awaitsDeadline = true }
         case .failure(_, isUnreadable: true):
             survey?.olderReleases.insert(address)
             survey?.awaitsDeadline = true
-            checkOlderRelease(at: address, view, now: now)
+            if !takeover.hasData { confirm(.founder, at: address, view) }
         case .response(let response):
             guard case .affiliation(let peer) = response.body else { break }
-            take(peer, response.header, at: address, view, now: now)
+            take(peer, response.header, at: address, view)
         }
         settleSurvey(view, now: now)
     }
 
-    private func take(_ peer: Affiliation, _ header: PeerHeader, at address: String, _ view: View, now: Instant) {
-        survey?.note(peer.kind == .waiting ? .none : header.clusterID, at: address)
-        if header.sender.instance == identity.instance {
-            listedNodes.ownAddresses.insert(address)
-        } else if header.clusterID != .none, header.clusterID != view.clusterID, peer.kind != .waiting {
-            survey?.awaitsDeadline = true
-            if let kind = separation(from: peer, header.sender, at: address, view) {
-                let conflict = PeerSurvey.Conflict(
-                    kind: kind, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID,
-                    hasData: peer.kind != .founder)
-                survey?.confirm(conflict, now: now)
-            }
+    private func take(_ peer: Affiliation, _ header: PeerHeader, at address: String, _ view: View) {
+        let isSelf = header.sender.instance == identity.instance
+        let isForeign = !isSelf && header.clusterID != .none && header.clusterID != view.clusterID
+        if isSelf { listedNodes.ownAddresses.insert(address) }
+        if isForeign, peer.kind != .waiting { survey?.awaitsDeadline = true }
+        noteResponse(from: header, at: address, isEmpty: peer.isEmpty)
+        if peer.kind == .working, findings[address]?.kind == .member,
+            !peer.peers.contains(where: { $0.nodeID == identity.nodeID })
+        {
+            findings.endConflict(at: address)
         }
-        if peer.kind == .founder {
-            if !peer.peers.isEmpty { survey?.noteFounder(peer, header.sender, at: address) }
-        } else if peer.peers.contains(where: { $0.nodeID == nil }), mayStartAfresh(view) {
+        if peer.kind == .founder, !peer.peers.isEmpty { survey?.noteFounder(peer, header.sender, at: address) }
+        let isCofounder = peer.kind == .founder && survey?.formation.agrees(at: address) == true
+        if isForeign || isCofounder, let kind = conflict(with: peer, header.sender, at: address, view) {
+            if takeover.hasData, findings[address] == nil { askForData(at: address) }
+            findings.confirm(
+                PeerConflict(kind, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID))
+        }
+        if peer.kind != .founder, peer.peers.contains(where: { $0.nodeID == nil }), mayStartAfresh(view) {
             // That cluster awaits a founder whose ID it does not know, so its leader sends no invitation.
             startAfresh(view)
         }
     }
 
-    /// The reason why this node must not serve beside that peer's cluster; `nil` if it may.
-    private func separation(from peer: Affiliation, _ sender: Identity, at listed: String, _ view: View)
-        -> Trouble.Separation?
+    private func noteResponse(from header: PeerHeader, at address: String, isEmpty: Bool) {
+        findings.noteResponse(from: header.clusterID, at: address)
+        if isEmpty { survey?.empty.insert(address) } else { survey?.empty.remove(address) }
+    }
+
+    /// The reason why this node must not serve beside that peer; `nil` if this response shows none.
+    private func conflict(with peer: Affiliation, _ sender: Identity, at listed: String, _ view: View)
+        -> PeerConflict.Kind?
     {
-        guard takeover.hasData else { return .empty }
         // `--join` has no effect on a node with data.
         let isInPeers = survey?.formation.peers.contains { $0.address == listed } == true
         switch peer.kind {
-        case .waiting, .founder, .leaderless: return nil
+        case .waiting: return nil
+        case .founder: return takeover.hasData ? nil : .founder
+        case _ where !takeover.hasData: return .empty
+        // The survivors of a cluster that has lost its majority must not stop its recovery.
+        case .leaderless: return nil
         case .alone: return isInPeers && survey?.askers.contains(sender.instance) == true ? .divided : nil
         case .working:
             let place = peer.peers.first { $0.nodeID == identity.nodeID }?.address
@@ -110,10 +133,12 @@ extension Discovery {
         }
     }
 
-    /// The greeting shows whether such a node has a cluster.
-    func checkOlderRelease(at address: String, _ view: View, now: Instant) {
-        guard !takeover.hasData, survey?.olderReleases.contains(address) == true else { return }
-        confirm(.empty, at: address, view, now: now)
+    /// For a release that has no affiliation, the response to the greeting shows whether the node has a cluster.
+    func checkOlderRelease(_ header: PeerHeader, at address: String, _ view: View, now: Instant) {
+        guard isSurveying, survey?.olderReleases.contains(address) == true else { return }
+        noteResponse(from: header, at: address, isEmpty: header.clusterID == .none)
+        if !takeover.hasData { confirm(.founder, at: address, view) }
+        settleSurvey(view, now: now)
     }
 
     /// An invitation shows that a cluster has a member here, and a heartbeat that it works. Both come from any release,
@@ -122,15 +147,14 @@ extension Discovery {
         guard isSurveying, takeover.hasData, survey?.claimant == cluster else { return }
         survey?.claimant = .none
         for address in listedAddresses where listedNodes.found[address]?.cluster == cluster {
-            confirm(.member, at: address, view, now: now)
+            confirm(.member, at: address, view)
         }
+        settleSurvey(view, now: now)
     }
 
-    private func confirm(_ kind: Trouble.Separation, at address: String, _ view: View, now: Instant) {
+    private func confirm(_ kind: PeerConflict.Kind, at address: String, _ view: View) {
         guard let found = listedNodes.found[address], found.cluster != view.clusterID else { return }
-        let conflict = PeerSurvey.Conflict(kind: kind, nodeID: found.name, address: address, cluster: found.cluster)
-        survey?.confirm(conflict, now: now)
-        settleSurvey(view, now: now)
+        findings.confirm(PeerConflict(kind, nodeID: found.name, address: address, cluster: found.cluster))
     }
 
     /// Derives the standing from the findings.
@@ -140,14 +164,19 @@ extension Discovery {
             self.survey = nil
             return handle(.joined)
         }
-        if survey.hasFounders(now: now), mayStartAfresh(view) {
+        if survey.hasFounders, !findings.mayInvolveData, mayStartAfresh(view) {
+            findings.removeAll()
             startAfresh(view)
-        } else if !survey.conflicts.isEmpty {
-            guard standing != .apart else { return }
-            handle(.foundConflict)
-            if let trouble { report(takeover.hasData ? .error : .warning, "\(trouble)") }
-        } else if standing == .apart || standing == .checking, survey.isCheckComplete(now: now) {
-            if standing == .apart { report(.info, "no listed peer has a conflicting cluster any more: serving") }
+        } else if !findings.isEmpty {
+            // Peers that start at the same time usually respond while the first requests still wait.
+            let isEarly = standing == .checking && findings.conflicts.isEmpty && now < survey.checkDeadline
+            if !isEarly { handle(.foundConflict) }
+            if standing == .apart { reportWait(trouble) }
+        } else if standing == .apart || standing == .checking {
+            // A conflict may end before the other peers have responded.
+            guard survey.isCheckComplete(now: now) else { return handle(.startedAlone) }
+            if reported.wait != nil { report(.info, "no listed peer has a conflicting cluster any more: serving") }
+            reported.wait = nil
             handle(.released)
             noteLog(view)
         }

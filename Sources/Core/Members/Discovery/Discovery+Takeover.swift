@@ -45,7 +45,8 @@ extension Discovery {
         }
         guard settings.acceptsInvitations else { return "serves MCP on stdin and stdout. Start it with --join instead" }
         if case .refused(.stranger(_, let met))? = formation?.formation.state, !view.hasEntries {
-            return met.id == cluster ? nil : "has --peers that lead to another cluster, \(met.id). Correct its --peers"
+            let isListed = met.id == cluster || findings.conflicts.contains { $0.cluster == cluster }
+            return isListed ? nil : "has --peers that lead to another cluster, \(met.id). Correct its --peers"
         }
         guard view.isFormed || formsAlone else {
             return "is still forming a cluster with its --peers. Start it without --peers, and retry"

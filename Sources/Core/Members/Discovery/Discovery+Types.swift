@@ -25,6 +25,7 @@ extension Discovery {
         public var isSuspended = false
         public var wasRemoved = false
         public var mayJoin = true
+        public var conflicts: [PeerConflict] = []
 
         public init(_ formation: Formation) { self.formation = formation }
     }
@@ -43,6 +44,8 @@ extension Discovery {
         var isStopping = false
         /// True while it executes an operator's request.
         var isAdministering = false
+        /// True if its state is current, and has no data of clients.
+        public var isUnused = false
 
         var isFormed: Bool { clusterID != .none }
         /// True if the cluster has never had a second member. Member numbers begin at 1, and are never reused.
@@ -71,12 +74,16 @@ extension Discovery {
         case predecessor(nodeID: String, address: String)
         /// To a listed address, for the ``PeerSurvey``.
         case affiliation(address: String)
+        /// To a listed address that has a conflicting cluster.
+        case data(address: String)
     }
 
     public enum QueryResult: Sendable {
         case response(PeerResponse)
         /// - Parameter isUnreadable: true if the recipient's release does not know the request.
         case failure(String, isUnreadable: Bool)
+        /// The recipient is still reading its directory.
+        case starting(String)
     }
 
     public enum Output: Sendable {

@@ -15,8 +15,9 @@ public final class Discovery {
     var clusterJoin: ClusterJoin?
     var takeover: Takeover
     var listedNodes: ListedNodes
-    /// - Invariant: has a conflict while the standing is ``Standing/apart``.
     var survey: PeerSurvey?
+    /// - Invariant: not empty while the standing is ``Standing/apart``.
+    var findings: PeerFindings
     var joinChain = JoinChain()
     /// - Invariant: not empty while the standing is ``Standing/renamed``.
     var predecessors: [Predecessor]
@@ -26,7 +27,7 @@ public final class Discovery {
     var formerCluster: ClusterID
     public internal(set) var standing = Standing.forming
     /// The last reports, so that only news is logged.
-    var reported: (hasMetMajority: Bool, otherClusters: Trouble?) = (false, nil)
+    var reported: (hasMetMajority: Bool, otherClusters: Trouble?, wait: Trouble?) = (false, nil, nil)
     var reportedForeign: (cluster: ClusterID, next: Instant) = (.none, .zero)
     /// True once the node neither forms, joins nor surveys, which is final. It spares each turn those checks.
     private var isSettled = false
@@ -42,6 +43,7 @@ public final class Discovery {
         hasRemovalFile = start.wasRemoved
         let peers = start.formation.peers.map(\.address)
         listedNodes = ListedNodes(peers + (settings.join.map { [$0.target] } ?? []))
+        findings = PeerFindings(stored: start.conflicts, listed: listedNodes.addresses, hasData: start.hasData)
         // `--join` overrides an invitation, since the inviting cluster may be gone.
         let inviter = settings.join == nil ? start.inviter : nil
         takeover = Takeover(
@@ -105,6 +107,7 @@ public final class Discovery {
         guard !isSettled else { return }
         precondition(!isDiscarding, "a directory that is being discarded has formed a cluster")
         if isForming { formation = nil }
+        if survey == nil { findings.removeAll() }
         handle(.lostDiskReplaced)
         isSettled = !isJoining && survey == nil
     }
@@ -121,9 +124,13 @@ public final class Discovery {
         }
     }
 
-    public func failed(_ purpose: Purpose, reason: String, _ view: View, now: Instant) {
+    /// - Parameter isStarting: true if the recipient has responded that it is still reading its directory.
+    public func failed(_ purpose: Purpose, reason: String, isStarting: Bool, _ view: View, now: Instant) {
         switch purpose {
-        case .hello(let address): formation?.failed(address, reason: reason)
+        case .hello(let address):
+            formation?.failed(address, reason: reason)
+            findings.noteFailure(at: address)
+            if isStarting, !view.hasEntries { findings.noteStarting(at: address) }
         case .knock: joinAnswered(.unreachable(reason: reason), now: now)
         case .greeting(let address):
             if address == takeover.request?.target, takeover.request?.isAsking == false, standing == .provisional {
@@ -136,6 +143,7 @@ public final class Discovery {
 
     /// The reason why this node belongs to no cluster yet; `nil` for a member.
     func progress(hasMembers: Bool) -> String? {
+        if !hasMembers, isForming, let awaitedPeer { return awaitedPeer.description }
         if !hasMembers, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
             return joinInstructions(for: cluster)
         }
@@ -145,6 +153,8 @@ public final class Discovery {
     }
 
     public func takeOutputs() -> [Output] {
+        // First, since a restart may follow.
+        if let update = findings.takeUpdate() { outputs.insert(.write(update), at: 0) }
         defer { outputs = [] }
         return outputs
     }

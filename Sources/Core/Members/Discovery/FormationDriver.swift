@@ -67,6 +67,9 @@ struct FormationDriver {
         return state
     }
 
+    /// Makes the present state news again.
+    mutating func forgetNews() { reportedState = nil }
+
     private static func text(_ state: Formation.State) -> String {
         switch state {
         case .gathering(let heard, let needed): "\(heard) of \(needed) required members are in contact"
@@ -80,6 +83,8 @@ struct FormationDriver {
         let unheard = failures.indices.compactMap { place in
             failures[place].map { "\(formation.peers[place]) unreachable \(Printable.parenthesized($0))" }
         }
-        return ([FormationDriver.text(formation.state)] + unheard).joined(separator: "; ")
+        let isIncomplete = formation.needsEverybody && !unheard.isEmpty
+        let remedy = isIncomplete ? ["if a peer is gone for good, remove it from --peers on all nodes"] : []
+        return ([FormationDriver.text(formation.state)] + unheard + remedy).joined(separator: "; ")
     }
 }

@@ -32,6 +32,7 @@ struct JoinChain {
         switch result {
         // A node of an older release does not name its target, and may be waiting for this one.
         case .failure(_, let isUnreadable): ended.isFounder = isUnreadable && !hasMetCluster
+        case .starting: break
         case .response(let response):
             guard case .joinCheck(let next?) = response.body, next.utf8.count <= PeerCodec.maximumAddressSize,
                 visited.count < Configuration.maximumMembers

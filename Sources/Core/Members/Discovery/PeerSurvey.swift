@@ -1,35 +1,21 @@
-import Diagnostics
 import Raft
 
-/// The findings of a node whose cluster has never had another member about its listed peers (decision 0061).
+/// The queries of a node whose cluster has never had another member to its listed peers (decision 0061).
 struct PeerSurvey {
-    /// A reason not to serve.
-    struct Conflict {
-        let kind: Trouble.Separation
-        let nodeID: String
-        let address: String
-        let cluster: ClusterID
-        /// True if that cluster is known to have data or further members.
-        var hasData = false
-        var expiry = Instant.never
-
-        var peer: String { "\(nodeID) at \(address)" }
-    }
-
     /// The end of ``Standing/checking``. It is earlier than the timeout of the requests that wait for it.
     let checkDeadline: Instant
-    /// A conflict outlasts an election or a quick restart in the other cluster.
-    private let conflictMilliseconds: UInt64
     /// The cluster that this node would form if its directory were new.
     private(set) var formation: Formation
     /// The last response of each empty peer, by its index in `--peers`.
     private var founders: [(index: Int, sender: Identity, response: HelloResponse)] = []
-    /// At most one for each address.
-    private(set) var conflicts: [Conflict] = []
     /// The addresses with a query in flight. Never iterated.
     var pending: Set<String> = []
     /// The addresses of nodes that cannot read the query. Never iterated.
     var olderReleases: Set<String> = []
+    /// The addresses that have responded to the last query that they have no data. Never iterated.
+    var empty: Set<String> = []
+    /// The addresses whose cluster stores no data, although it may have members. Only for advice, and never iterated.
+    var unused: Set<String> = []
     /// True once a peer may have a cluster, or be about to form one. The check then waits for its messages.
     var awaitsDeadline = false
     /// The cluster that has found this node in a member's place since its last heartbeat.
@@ -42,7 +28,6 @@ struct PeerSurvey {
         // The comparison of lists must not wait for a peer that is down.
         for index in formation.peers.indices { self.formation.unreachable(index: index) }
         checkDeadline = now.advanced(byMilliseconds: 2 * electionMilliseconds)
-        conflictMilliseconds = max(10_000, 5 * electionMilliseconds)
     }
 
     func isCheckComplete(now: Instant) -> Bool { now >= checkDeadline || pending.isEmpty && !awaitsDeadline }
@@ -54,30 +39,12 @@ struct PeerSurvey {
         return true
     }
 
-    mutating func confirm(_ conflict: Conflict, now: Instant) {
-        let place = conflicts.firstIndex { $0.address == conflict.address } ?? conflicts.count
-        if place == conflicts.count { conflicts.append(conflict) }
-        // Only heartbeats may show the membership, and its remedy must not alternate with another.
-        guard conflict.kind == .member || conflicts[place].kind != .member else { return }
-        conflicts[place] = conflict
-        conflicts[place].expiry = now.advanced(byMilliseconds: conflictMilliseconds)
-    }
+    /// The first address in `--peers` that is not known to be empty.
+    var undecided: String? { formation.otherMembers.first { !empty.contains($0.address) }?.address }
 
-    /// Ends the conflict with a cluster that is no longer at the address.
-    mutating func note(_ cluster: ClusterID, at address: String) {
-        conflicts.removeAll { $0.address == address && $0.cluster != cluster }
-    }
-
-    /// Ends an expired conflict. Call it before confirming another at that address, so that there is no gap.
-    mutating func expire(at address: String, now: Instant) {
-        conflicts.removeAll { $0.address == address && $0.expiry <= now }
-    }
-
-    /// True if enough empty nodes would form a cluster with the same members, and no listed node has a real one.
-    func hasFounders(now: Instant) -> Bool {
-        guard pending.isEmpty || now >= checkDeadline, !conflicts.contains(where: \.hasData),
-            case .ready(let configuration) = formation.state
-        else { return false }
+    /// True if every peer is empty, and enough of them would form a cluster with the same members.
+    var hasFounders: Bool {
+        guard undecided == nil, case .ready(let configuration) = formation.state else { return false }
         return configuration.members.count > 1
     }
 

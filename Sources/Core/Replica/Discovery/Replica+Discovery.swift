@@ -5,9 +5,13 @@ import StateMachine
 // Gives `Discovery` its view of this node, and executes its outputs.
 extension Replica {
     var discoveryView: Discovery.View {
-        Discovery.View(
+        var view = Discovery.View(
             raft, lastApplied: stateMachine.lastApplied, isStopping: isStopping,
             isAdministering: !administration.requests.isEmpty)
+        view.isUnused =
+            stateMachine.contentBytes == 0 && stateMachine.lastApplied == raft.log.lastIndex
+            && (raft.hasCommittedInTerm || raft.leader != nil && freshness.hasCaughtUp)
+        return view
     }
 
     /// Makes a call of `discovery` that may have outputs.
@@ -64,6 +68,7 @@ extension ReplicaStart {
         start.isSuspended = isSuspended
         start.wasRemoved = wasRemoved
         start.mayJoin = mayJoin
+        start.conflicts = conflicts
         return start
     }
 }

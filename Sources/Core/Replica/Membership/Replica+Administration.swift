@@ -1,5 +1,6 @@
 import Bytes
 import Raft
+import StateMachine
 
 /// The requests of operators at this node, until they are answered.
 ///
@@ -7,35 +8,14 @@ import Raft
 /// repeated request changes nothing: a join or a transfer finds itself done, a leave is done when the member is gone, and a replacement when
 /// the disk is.
 struct Administration {
-    struct Request {
-        enum State: Equatable {
-            /// Until the next attempt, or until there is a leader.
-            case waiting(until: Instant)
-            /// This leader was asked, in the message with this number.
-            case asked(number: UInt64, leader: InstanceID)
-            /// In this node's own queue, since it leads.
-            case queued
-        }
-
-        let id: UInt64
-        let request: AdminRequest
-        /// The deadlines for a leader to take it, and for its answer.
-        let begin: Instant
-        let end: Instant
-        /// True if it removes a node that was a member when the request came.
-        let removesMember: Bool
-        var state = State.waiting(until: .zero)
-        /// The number of leaders that were asked, this node included.
-        var tries = 0
-    }
-
     /// The time that an operator waits for a request that a leader has taken.
     static let timeoutMilliseconds: UInt64 = 10_000
     /// A leader answers other nodes earlier by this, so that its reason for a timeout arrives before theirs.
     static let answerMarginMilliseconds: UInt64 = 1_000
     static let maximumRequests = 64
 
-    var requests: [Request] = []
+    var requests: [PendingAdminRequest] = []
+    var pauses = PauseRecord()
     private var nextNumber: UInt64 = 1
 
     mutating func takeNumber() -> UInt64 {
@@ -46,20 +26,31 @@ struct Administration {
     func place(of number: UInt64) -> Int? {
         requests.firstIndex { if case .asked(number, _) = $0.state { true } else { false } }
     }
+
+    func place(ofID id: UInt64) -> Int? { requests.firstIndex { $0.id == id } }
 }
 
 extension Replica {
     func administer(_ request: AdminRequest, id: UInt64, now: Instant) {
         if discovery.standing == .checking, !isStopping { return heldRequests.append(.administer(request, id: id)) }
-        let request = request.resolved(in: raft.configuration)
+        let known = administration.pauses.members(previous: recordedConfiguration, now: now)
+        let members = request.leaver.flatMap(known.member(calledBy:)) == nil ? raft.configuration : known
+        let request = request.resolved(in: members)
         if let refusal = refusal(of: request) ?? upgradeRefusal(of: request) {
             return effects.append(.administered(.refused(refusal), to: id))
         }
         administration.requests.append(
-            Administration.Request(
-                id: id, request: request, begin: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds),
+            PendingAdminRequest(
+                id: id, request, begin: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds),
                 end: now.advanced(byMilliseconds: Administration.timeoutMilliseconds),
-                removesMember: request.takesOut(of: raft.configuration)))
+                removesMember: request.takesOut(of: members)))
+    }
+
+    /// Ends the request of an operator who has closed the connection.
+    func abandonAdminRequest(_ id: UInt64, now: Instant) {
+        if discovery.standing == .checking, !isStopping { return heldRequests.append(.abandon(id: id)) }
+        guard let request = administration.requests.first(where: { $0.id == id }) else { return }
+        fail(request, AdminRefusal(code: .unavailable, message: "the client has closed its connection"), now: now)
     }
 
     /// The reason why this node does not pass a request on; `nil` if it does.
@@ -83,43 +74,59 @@ extension Replica {
 
     /// Passes requests on, also after a failure, and ends those whose time is up.
     func driveAdministration(now: Instant) {
-        for request in administration.requests where now >= deadline(of: request) { expire(request, now: now) }
+        for request in administration.requests where now >= request.deadline { expire(request, now: now) }
         for request in administration.requests where isKnownToBeDone(request) { finishAdminRequest(request.id, .done) }
-        for place in administration.requests.indices {
-            switch administration.requests[place].state {
+        for request in administration.requests {
+            switch request.state {
             case .queued: break
             case .asked(_, let asked):
                 // There is another leader now: it is asked, whatever came of the first question.
-                if let leader = raft.leader?.instance, leader != asked { route(at: place, now: now) }
-            case .waiting(let until): if until <= now { route(at: place, now: now) }
+                if let leader = raft.leader?.instance, leader != asked { route(request, now: now) }
+            case .waiting(let until): if until <= now { route(request, now: now) }
             }
         }
     }
 
-    private func route(at place: Int, now: Instant) {
-        let request = administration.requests[place]
+    private func route(_ previous: PendingAdminRequest, now: Instant) {
+        var pending = previous
+        pending.request = pending.request.numbered(in: raft.configuration)
+        // A leader of an older release would not notice.
+        if let mismatch = pending.request.mismatch(in: raft.configuration, isCurrent: false) {
+            return fail(previous, mismatch, now: now)
+        }
+        withdraw(previous, now: now)
         if raft.isLeader {
-            administration.requests[place].state = .queued
-            administration.requests[place].tries += 1
+            pending.beginAttempt(.queued)
             membership.queue.append(
-                MembershipChange(source: .own(id: request.id), request: request.request, deadline: request.end))
-        } else if let leader = raft.leader, let address = address(of: leader.instance) {
+                MembershipChange(source: .own(id: pending.id), request: pending.request, deadline: pending.end))
+        } else if let leader = raft.leader?.instance, let address = address(of: leader) {
             let number = administration.takeNumber()
-            administration.requests[place].state = .asked(number: number, leader: leader.instance)
-            administration.requests[place].tries += 1
-            let message = PeerRequest(header: raft.header(for: leader.instance), body: .administer(request.request))
-            effects.append(.send(message, to: address, .administration, .administer(number)))
+            pending.beginAttempt(.asked(number: number, leader: leader))
+            let request = runs(.withWithdrawals, leader) ? pending.request : pending.request.unnumbered
+            send(.administer(request), to: leader, at: address, .administer(number))
         } else {
-            administration.requests[place].state = .waiting(until: now)
+            pending.wait(until: now)
+        }
+        if let place = administration.place(ofID: pending.id) { administration.requests[place] = pending }
+    }
+
+    /// Tells the leader that has the request not to begin it. A leader that hangs reads both in one turn.
+    private func withdraw(_ pending: PendingAdminRequest, now: Instant) {
+        switch pending.state {
+        case .waiting: break
+        case .queued: cancelChanges(now: now) { if case .own(pending.id) = $0.source { true } else { false } }
+        case .asked(_, let leader):
+            guard runs(.withWithdrawals, leader), let address = address(of: leader) else { return }
+            send(.withdraw(pending.request), to: leader, at: address, .reminder)
         }
     }
 
     /// True if this node's own log shows that a request is done, whichever leader has done it: the disk is gone, or this node itself. It may be
     /// behind, and not know yet that another member was let in again since.
-    private func isKnownToBeDone(_ request: Administration.Request) -> Bool {
+    private func isKnownToBeDone(_ request: PendingAdminRequest) -> Bool {
         guard request.removesMember, request.state != .queued else { return false }
         return switch request.request {
-        case .leave(let name, _): name == identity.nodeID && admission.isRemoved
+        case .leave(let name, _, _): name == identity.nodeID && admission.isRemoved
         // It may have meant a disk that was replaced long ago: only a repeated request is done by that.
         case .replace: request.tries > 1 && !request.request.takesOut(of: raft.committedConfiguration.configuration)
         case .join, .transfer: false
@@ -130,80 +137,53 @@ extension Replica {
 
     func receiveAdminAnswer(_ answer: AdminResponse, id number: UInt64, now: Instant) {
         guard let place = administration.place(of: number) else { return }
-        let request = administration.requests[place]
-        switch answer {
-        case .refused(let refusal) where isToBeRepeated(request, after: refusal): retry(at: place, now: now)
-        case .refused, .done: finishAdminRequest(request.id, result(of: request, answer))
+        settleAdminRequest(at: place, answer, retryAt: now.advanced(byMilliseconds: settings.retryDelayMilliseconds))
+    }
+
+    func adminSendFailed(_ number: UInt64, _ failure: SendFailure, now: Instant) {
+        guard let place = administration.place(of: number) else { return }
+        let wasUnsent = if case .lost = failure { false } else { true }
+        administration.requests[place].wait(
+            until: now.advanced(byMilliseconds: settings.retryDelayMilliseconds), wasUnsent: wasUnsent)
+    }
+
+    /// Takes a leader's answer, which may be this node's own.
+    func settleAdminRequest(at place: Int, _ answer: AdminResponse, retryAt time: Instant) {
+        guard let result = administration.requests[place].result(after: answer) else {
+            return administration.requests[place].wait(until: time)
         }
+        finishAdminRequest(administration.requests[place].id, result)
     }
 
-    /// True if another leader has to be asked, or if an earlier attempt may have replaced the disk: then this node's own log will tell.
-    private func isToBeRepeated(_ request: Administration.Request, after refusal: AdminRefusal) -> Bool {
-        refusal.code == .notLeader || refusal.code == .unavailable && request.removesMember && request.tries > 1
-    }
-
-    /// The result of a request: an earlier attempt has removed the member that this one did not find.
-    private func result(of request: Administration.Request, _ answer: AdminResponse) -> AdminResponse {
-        guard case .refused(let refusal) = answer, refusal.code == .notFound else { return answer }
-        return request.removesMember && request.tries > 1 ? .done : answer
-    }
-
-    func adminSendFailed(_ number: UInt64, now: Instant) {
-        if let place = administration.place(of: number) { retry(at: place, now: now) }
-    }
-
-    private func retry(at place: Int, now: Instant) {
-        administration.requests[place].state = .waiting(
-            until: now.advanced(byMilliseconds: settings.retryDelayMilliseconds))
-    }
-
-    /// Takes the result of a request that this node was to carry out as leader.
-    func finishOwnAdminRequest(_ id: UInt64, _ answer: AdminResponse, now: Instant) {
-        guard let place = administration.requests.firstIndex(where: { $0.id == id }) else { return }
-        let request = administration.requests[place]
-        if case .refused(let refusal) = answer, isToBeRepeated(request, after: refusal) {
-            administration.requests[place].state = .waiting(until: now)
-        } else {
-            finishAdminRequest(id, result(of: request, answer))
-        }
-    }
-
-    func finishAdminRequest(_ id: UInt64, _ answer: AdminResponse) {
-        guard let place = administration.requests.firstIndex(where: { $0.id == id }) else { return }
+    private func finishAdminRequest(_ id: UInt64, _ answer: AdminResponse) {
+        guard let place = administration.place(ofID: id) else { return }
         administration.requests.remove(at: place)
         effects.append(.administered(answer, to: id))
     }
 
-    // MARK: Time
-
-    private func deadline(of request: Administration.Request) -> Instant {
-        request.tries == 0 ? request.begin : request.end
+    /// Ends a request that no leader has answered.
+    private func fail(_ request: PendingAdminRequest, _ refusal: AdminRefusal, now: Instant) {
+        finishAdminRequest(request.id, request.failure(refusal))
+        withdraw(request, now: now)
     }
 
-    private func expire(_ request: Administration.Request, now: Instant) {
+    // MARK: Time
+
+    private func expire(_ request: PendingAdminRequest, now: Instant) {
         // The leader's queue has the same deadline, and knows the reason better.
         guard request.state != .queued else { return }
         var reason = unavailability(now: now)
         if case .asked(_, let asked) = request.state, let leader = raft.leader, leader.instance == asked {
             reason = "the leader \(leader) has not responded to the request"
         }
-        finishAdminRequest(
-            request.id,
-            .refused(
-                request.tries == 0
-                    ? AdminRefusal(code: .unavailable, message: reason)
-                    : AdminRefusal(
-                        code: .timeout,
-                        message: "the outcome is unknown: \(reason). It is safe to retry")
-            ))
+        fail(request, AdminRefusal(code: .unavailable, message: reason), now: now)
     }
 
     /// Ends all requests, since this node is about to end.
-    func endAdministration() {
+    func endAdministration(now: Instant) {
+        let message = "node \(identity.nodeID) is shutting down; use another node"
         for request in administration.requests {
-            let message = "node \(identity.nodeID) is shutting down; use another node"
-            let code = request.tries == 0 ? AdminRefusal.Code.unavailable : .timeout
-            finishAdminRequest(request.id, .refused(AdminRefusal(code: code, message: message)))
+            fail(request, AdminRefusal(code: .unavailable, message: message), now: now)
         }
     }
 
@@ -212,32 +192,9 @@ extension Replica {
         let canRoute = raft.isLeader || raft.leader.map { raft.configuration.member(of: $0.instance) != nil } ?? false
         return administration.requests.reduce(.never) { earliest, request in
             guard request.state != .queued else { return earliest }
-            var due = deadline(of: request)
+            var due = request.deadline
             if canRoute, case .waiting(let until) = request.state { due = min(due, until) }
             return min(earliest, due)
         }
-    }
-}
-
-extension AdminRequest {
-    /// The reason why the request is invalid whatever the members are; `nil` if it is valid.
-    fileprivate var flaw: String? {
-        switch self {
-        case .join(let nodeID, let address, _): AdminRequest.flaw(nodeID) ?? AdminRequest.flaw(ofAddress: address)
-        // A member that has not told its id goes by its address.
-        case .leave(let name, _), .replace(let name, _, _), .transfer(let name): AdminRequest.flaw(name)
-        }
-    }
-
-    private static func flaw(_ nodeID: String) -> String? {
-        let limit = PeerCodec.maximumNodeIDSize
-        guard (1...limit).contains(nodeID.utf8.count) else { return "a node id must have 1 to \(limit) bytes" }
-        return nil
-    }
-
-    private static func flaw(ofAddress address: String) -> String? {
-        let limit = PeerCodec.maximumAddressSize
-        guard (1...limit).contains(address.utf8.count) else { return "an address must have 1 to \(limit) bytes" }
-        return nil
     }
 }

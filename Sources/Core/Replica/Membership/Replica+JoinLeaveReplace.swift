@@ -58,6 +58,9 @@ extension Replica {
 
     /// - Parameter keepsPlace: true if an empty node of the same id is to take the place
     func remove(_ name: String, keepsPlace: Bool = false, now: Instant) {
+        if let mismatch = membership.current?.request.mismatch(in: raft.configuration, isCurrent: true) {
+            return endChange(.refused(mismatch), now: now)
+        }
         do throws(MembershipError) {
             let old = raft.configuration
             let next = try keepsPlace ? old.vacating(nodeID: name) : old.removing(nodeID: name)
@@ -134,40 +137,6 @@ extension Replica {
         """
         \(name) is responding, so its disk is not lost. If another node with that name is waiting, give it a unique \
         --node-id. To replace \(name), stop it first; to remove it, run raftctl leave \(name)
-        """
-    }
-}
-
-extension AdminRequest {
-    /// The request with the disk that the operator means now: the member may have another when the request is carried out.
-    func resolved(in configuration: Configuration) -> AdminRequest {
-        guard case .replace(let name, _, _) = self else { return self }
-        return .replace(
-            nodeID: name, instance: configuration.member(calledBy: name)?.instance ?? .none, losesCopies: losesCopies)
-    }
-
-    /// The member that it removes, or whose disk it removes.
-    var leaver: String? {
-        switch self {
-        case .leave(let name, _), .replace(let name, _, _): name
-        case .join, .transfer: nil
-        }
-    }
-
-    /// True if it removes a member, or a disk, of this configuration.
-    func takesOut(of configuration: Configuration) -> Bool {
-        switch self {
-        case .leave(let name, _): configuration.member(calledBy: name) != nil
-        case .replace(_, let instance, _): configuration.isMember(instance)
-        case .join, .transfer: false
-        }
-    }
-
-    /// The message for a change that would leave no majority.
-    func lackOfMajority(silent: [Member]) -> String {
-        """
-        without \(leaver ?? "it") no majority would be left: \(silent.map(\.name).joined(separator: ", ")) \
-        did not respond in time. Restart or remove them first
         """
     }
 }

@@ -154,9 +154,11 @@ extension Replica {
     func settleTransfer(to target: Member, in term: Term, now: Instant) {
         guard let leader = raft.leader else { return }
         if leader.instance == target.instance { return endChange(.done, now: now) }
-        guard raft.currentTerm == term, raft.isLeader, raft.transferTarget == target.number else {
-            return refuseChange(
-                .unavailable, "\(target.name) did not take over: \(leader) is the leader. Try again", now: now)
+        if raft.currentTerm == term, raft.isLeader, raft.transferTarget == target.number { return }
+        guard raft.currentTerm != raft.handoverTerm else {
+            let reason = "\(target.name) has not taken over in time, but may still do so"
+            return refuseChange(.timeout, "the outcome is unknown: \(reason). It is safe to retry", now: now)
         }
+        refuseChange(.unavailable, "\(target.name) did not take over: \(leader) is the leader. Try again", now: now)
     }
 }

@@ -37,6 +37,12 @@ struct MembershipChange {
     /// While the voters that stay are asked for their contents.
     var copyCheck: CopyCheck?
     var enrollment: Enrollment?
+
+    /// The sender may not know the number that this leader has given to a leave.
+    func isForwarded(_ forwarded: AdminRequest, by sender: Identity) -> Bool {
+        guard case .peer(let header, _) = source else { return false }
+        return header.sender == sender && request.unnumbered == forwarded.unnumbered
+    }
 }
 
 /// The changes that a leader was asked for. They are carried out one at a time, in the order of their arrival.
@@ -62,12 +68,17 @@ struct Membership {
 extension Replica {
     /// Goes on with changes of membership. Once a turn, before the engine's.
     func driveMembership(now: Instant) {
+        if PauseRecord.isPause(turnDue: deadline, now: now) {
+            administration.pauses.notePause(after: recordedConfiguration, now: now)
+        }
         guard membership.current != nil || !membership.queue.isEmpty || !administration.requests.isEmpty else { return }
         settleChange(now: now)
         driveAdministration(now: now)
         guard raft.isLeader else { return returnChanges(now: now) }
         while membership.current == nil, !membership.queue.isEmpty {
             membership.current = membership.queue.removeFirst()
+            // Its time may be up already.
+            settleChange(now: now)
             advanceChange(now: now)
         }
         advanceChange(now: now)
@@ -89,7 +100,10 @@ extension Replica {
 
     func handleAdminRequest(_ request: AdminRequest, header: PeerHeader, token: UInt64, now: Instant) {
         let source = MembershipChange.Source.peer(header: header, token: token)
-        guard raft.isLeader else { return refuse(source, .notLeader, "\(identity.nodeID) is not the leader", now: now) }
+        // The sender of a request from an earlier term may have got another leader's answer since.
+        guard raft.isLeader, header.term == raft.currentTerm else {
+            return refuse(source, .notLeader, "\(identity.nodeID) is not the leader", now: now)
+        }
         guard membership.queue.count < Membership.maximumQueue else {
             return refuse(
                 source, .unavailable, "\(membership.queue.count) membership changes are already pending; retry later",
@@ -97,7 +111,7 @@ extension Replica {
         }
         membership.queue.append(
             MembershipChange(
-                source: source, request: request,
+                source: source, request: request.numbered(in: raft.configuration),
                 deadline: now.advanced(
                     byMilliseconds: Administration.timeoutMilliseconds - Administration.answerMarginMilliseconds)))
     }
@@ -119,9 +133,25 @@ extension Replica {
         }
     }
 
+    /// Drops the changes that their sender has withdrawn. If it still waits for an equal one, it sends that again.
+    func cancelChanges(now: Instant, where isWithdrawn: (MembershipChange) -> Bool) {
+        let message = "the request was withdrawn"
+        for change in membership.queue.removeAll() {
+            if isWithdrawn(change) {
+                refuse(change.source, .notLeader, message, now: now)
+            } else {
+                membership.queue.append(change)
+            }
+        }
+        guard let change = membership.current, isWithdrawn(change) else { return }
+        if case .transferring = change.step { raft.step(.cancelChange, now: now) }
+        refuseChange(.notLeader, message, now: now)
+    }
+
     private func answer(_ source: MembershipChange.Source, _ answer: AdminResponse, now: Instant) {
         switch source {
-        case .own(let id): finishOwnAdminRequest(id, answer, now: now)
+        case .own(let id):
+            if let place = administration.place(ofID: id) { settleAdminRequest(at: place, answer, retryAt: now) }
         case .peer(let header, let token): reply(.administer(answer), to: header, token: token)
         case .healer: if let report = membership.healer.finish(answer, now: now) { effects.append(.report(report)) }
         }
@@ -137,6 +167,8 @@ extension Replica {
     func endChange(_ response: AdminResponse, now: Instant) {
         guard let change = membership.current else { return }
         membership.current = nil
+        // The engine would go on, and change the voters after the answer.
+        if change.step == .proving { raft.step(.cancelChange, now: now) }
         answer(change.source, response, now: now)
     }
 
@@ -163,8 +195,9 @@ extension Replica {
             if raft.isFormed { dial(nodeID, at: address, asLearner: asLearner) }
         case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
         case (.pausing(let until), .leave): if now >= until { membership.current?.step = .waiting }
-        case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
-        case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
+        case (.waiting, .leave(let name, _, _)): if raft.canReconfigure { remove(name, now: now) }
+        case (.waiting, .replace(let name, let instance, _)):
+            if raft.canReconfigure { beginReplacement(of: name, instance, now: now) }
         case (.dialled(let responder), .replace(let name, _, _)):
             if case .healer = change.source, !confirmsEmptyDisk(responder, of: name, now: now) {
                 return refuseChange(.unavailable, "the empty disk has stopped responding", now: now)

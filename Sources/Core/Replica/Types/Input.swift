@@ -49,6 +49,8 @@ public enum Input: Sendable {
 
     /// An operator asks for a change; answered by `Effect.administered` with the same id.
     case administer(AdminRequest, id: UInt64)
+    /// That operator has closed the connection. The request is still answered, unless it has been.
+    case abandon(id: UInt64)
     /// The answer to an `Effect.requestJoin`.
     case joinAnswered(JoinAnswer)
     /// The answer to an `Effect.probe`.
@@ -78,7 +80,7 @@ public enum SendContext: Sendable, Equatable {
     case dial(UInt64)
     /// An invitation to a node that is to become a member.
     case invite(UInt64)
-    /// An invitation or a request to suspend, to the node at a member's address.
+    /// An invitation, a request to suspend or a withdrawal, to the node at a member's address. The result is ignored.
     case reminder
     /// The question about chunks with this number.
     case chunks(UInt64)
@@ -97,12 +99,15 @@ public enum SendFailure: Sendable, Equatable {
     case lost(reason: String)
     /// The peer cannot decode it, as with a message of a later release.
     case unreadable(reason: String)
+    /// The peer has rejected it, because it is still reading its directory.
+    case starting(reason: String)
 
+    var isStarting: Bool { if case .starting = self { true } else { false } }
     var isUnreadable: Bool { if case .unreadable = self { true } else { false } }
 
     public var reason: String {
         switch self {
-        case .notSent(let reason), .lost(let reason), .unreadable(let reason): reason
+        case .notSent(let reason), .lost(let reason), .unreadable(let reason), .starting(let reason): reason
         }
     }
 }

@@ -56,6 +56,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know link checks, and report their links in the response to a ping.
     public static let withLinkChecks = Release(0, 8)
 
+    /// The first whose nodes know a leave with a member's number, and the withdrawal of an operator's request.
+    public static let withWithdrawals = Release(0, 11)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.

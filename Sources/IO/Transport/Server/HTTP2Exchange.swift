@@ -52,6 +52,10 @@ final class HTTP2Exchange: Responder {
     var isConnected: Bool { stage != .closed && !stream.isClosed && session.isConnected }
     var hasClientEnded: Bool { !isConnected }
 
+    func confirmClient(then confirmed: @escaping () -> Void) {
+        if isConnected, !session.hasClientClosed { confirmed() }
+    }
+
     // MARK: The request
 
     /// Handles the head, or rejects the request with `overload`.

@@ -62,6 +62,9 @@ public final class HTTP2Session {
 
     var isConnected: Bool { owner != nil && !tcp.isClosed }
 
+    /// True if the client has ended the connection, also if that has not been read yet. It costs a system call.
+    public var hasClientClosed: Bool { tcp.hasPeerEnded }
+
     public var client: HTTPClientIdentity { HTTPClientIdentity(connection: tcp) }
 
     /// The memory of responses that are not framed yet. A stream that is open only for them counts as a KiB.

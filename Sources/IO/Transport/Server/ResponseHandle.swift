@@ -58,6 +58,10 @@ public struct ResponseHandle {
     /// True if the client has closed its sending side: only a write shows whether it still reads. Also true once it is gone.
     public var hasClientEnded: Bool { responder.hasClientEnded }
 
+    /// Calls `confirmed` once the client is known to wait for the response, usually at once, and never if it has gone.
+    /// If it goes later, the connection closes. A client that only closes its sending side still waits.
+    public func confirmClient(then confirmed: @escaping () -> Void) { responder.confirmClient(then: confirmed) }
+
     /// Calls `hook` once if the connection closes before the response; replaces an earlier hook.
     public func onClose(_ hook: @escaping () -> Void) { responder.setCloseHook(id, hook) }
 

@@ -42,6 +42,9 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private var requestCount: Int = 0
     private var isResumePlanned = false
     private var hasPeerEnded = false
+    /// True once a request depends on its client's presence. The end of the input then starts the probe.
+    private var isClientWatched = false
+    private var probe: ClientProbe?
     private var lingerEnd: UInt64 = 0
     /// The total number of bytes written to the connection.
     private(set) var writtenBytes = 0
@@ -111,6 +114,13 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     func setCloseHook(_ id: ServerConnection.RequestID, _ hook: @escaping () -> Void) {
         guard isConnected else { return server.loop.defer(hook) }
         closeHooks[id] = hook
+    }
+
+    func confirmClient(then confirmed: @escaping () -> Void) {
+        guard isConnected else { return }
+        isClientWatched = true
+        if probe == nil, tcp.hasPeerEnded { probe = ClientProbe(of: self) }
+        if let probe { probe.confirm(then: confirmed) } else { confirmed() }
     }
 
     /// Closes the connection after its next response, and asks streams to end.
@@ -205,6 +215,7 @@ extension ServerSession {
         connection.receiveEnd()
         settle()
         tellStreams(.clientEnded)
+        if isClientWatched, connection.outstanding > 0, streams.isEmpty { confirmClient {} }
     }
 
     func drained(_: TCPConnection) { settle() }
@@ -270,8 +281,12 @@ extension ServerSession {
     private func writeOutput() -> Bool {
         var hasWritten = false
         while !tcp.isCongested {
-            let output = connection.takeOutput()
+            var output = connection.takeOutput()
             guard !output.isEmpty else { break }
+            if let probe, probe.isByteAhead {
+                output.removeFirst()
+                probe.isByteAhead = false
+            }
             write(output)
             hasWritten = true
         }
@@ -324,6 +339,7 @@ extension ServerSession {
         let hooks = closeHooks
         (closeHooks, partReader, bodyPermit) = ([:], nil, nil)
         laterResponses = [:]
+        probe?.close()
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }
         closeStreams()

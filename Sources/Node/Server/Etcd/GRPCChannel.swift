@@ -80,6 +80,10 @@ struct GRPCChannel: EtcdChannel {
     /// On a crowded connection each stream gets one message at a time.
     var isWritable: Bool { stream.pendingBytes < (session.pendingBytes < GRPCChannel.freeBytes ? 16 << 10 : 1) }
 
+    func confirmClient(then confirmed: @escaping () -> Void) {
+        if !session.hasClientClosed { confirmed() }
+    }
+
     func needsPermit(for byteCount: Int) -> Bool { session.pendingBytes + byteCount > GRPCChannel.freeBytes }
 
     func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {

@@ -45,6 +45,8 @@ final class GatewayChannel: EtcdChannel {
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
 
+    func confirmClient(then confirmed: @escaping () -> Void) { handle.confirmClient(then: confirmed) }
+
     func needsPermit(for byteCount: Int) -> Bool { byteCount > ResponseHandle.largeBytes }
 
     func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {

@@ -31,7 +31,7 @@ struct JoinCommand: ClusterCommand {
         let request = HTTPClientRequest.administration(
             "/raft/join",
             ["node_id": .string(nodeID), "addr": .string(address), "as_learner": .bool(asLearner)])
-        _ = try client.send(request, to: .cluster, effect: .once).document()
+        _ = try client.send(request, to: .cluster, effect: .independent).document()
         reportDone("\(nodeID) is a member at \(address)")
         guard asLearner, let role = votingRole(on: client) else { return }
         Console.complain(

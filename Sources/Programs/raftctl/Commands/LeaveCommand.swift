@@ -18,14 +18,41 @@ struct LeaveCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
+        let before = try members(on: client)
+        let memberID = before?.memberID(of: member)
+        let byName = removal.request("/raft/leave", for: member)
+        // A late copy of this one removes no later member with the same name. Releases before 0.11 reject it.
+        let byID = memberID.map { removal.request("/raft/leave", for: member, id: $0) }
         do throws(ToolFailure) {
-            let request = removal.request("/raft/leave", for: member)
-            _ = try client.send(request, to: .cluster, effect: .once).document()
+            let fallback = byID == nil ? nil : byName
+            _ = try client.send(byID ?? byName, to: .cluster, effect: .independent, fallback: fallback).document()
         } catch {
             // An earlier attempt may have succeeded although its response was lost.
-            guard error.status == ToolExit.outcomeUnknown, client.knows(isGone: member) else { throw error }
+            guard error.status == ToolExit.outcomeUnknown, hasLeft(since: before, on: client) else { throw error }
         }
         reportDone("\(member) is no member any more")
+    }
+
+    /// The status that decides which member is meant; `nil` if the nodes do not reveal one.
+    private func members(on client: ClusterClient) throws(ToolFailure) -> NodeStatus? {
+        do throws(ToolFailure) {
+            return try client.leaderStatus()
+        } catch {
+            if error.status == ToolExit.unavailable { throw error }
+            return nil
+        }
+    }
+
+    /// True if a node reports that the member has been removed.
+    private func hasLeft(since before: NodeStatus?, on client: ClusterClient) -> Bool {
+        let answer = client.nodes.firstStatus(from: client.endpoints) { $0.leaderID != nil }
+        guard case .success(let status) = answer, before?.hasMember(calledBy: member) != false,
+            status.number("commit_index") >= before?.number("commit_index") ?? 0
+        else { return false }
+        guard let memberID = before?.memberID(of: member), let present = status.memberIDs else {
+            return !status.hasMember(calledBy: member)
+        }
+        return !present.members.contains { $0.value.uint64 == memberID }
     }
 }
 
@@ -37,9 +64,12 @@ struct RemovalOptions: ParsableArguments {
     )
     var loseCopies = false
 
-    func request(_ path: String, for member: String) -> HTTPClientRequest {
+    func request(_ path: String, for member: String, id: UInt64? = nil) -> HTTPClientRequest {
+        var fields = JSONObject()
+        fields["node_id"] = .string(member)
+        if let id { fields["member_id"] = JSONValue(id) }
         // Releases before 0.4 refuse the field.
-        .administration(
-            path, loseCopies ? ["node_id": .string(member), "lose_copies": true] : ["node_id": .string(member)])
+        if loseCopies { fields["lose_copies"] = true }
+        return .json(.post, path, JSONValue.object(fields).encoded)
     }
 }

@@ -15,7 +15,7 @@ struct TransferCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let request = HTTPClientRequest.administration("/raft/transfer", ["to": .string(nodeID)])
-        _ = try client.send(request, to: .cluster, effect: .once).document()
+        _ = try client.send(request, to: .cluster, effect: .independent).document()
         reportDone("\(nodeID) leads")
     }
 }

@@ -25,10 +25,43 @@ struct Attempts {
     /// - Returns: the final response; `nil` if the next node is to be asked.
     /// - Throws: exit 75 if the request may have taken effect and must not be repeated, 77 if the token may not do this.
     mutating func judge(_ answers: [Inquiry.Answer]) throws(ToolFailure) -> HTTPClientResponse? {
+        guard effect != .independent else { return try judgeAll(answers) }
         for answer in answers {
             if let response = try judge(answer.result, of: answer.address) { return response }
         }
         return nil
+    }
+
+    /// Notes every answer, and prefers a success to any other final one.
+    private mutating func judgeAll(_ answers: [Inquiry.Answer]) throws(ToolFailure) -> HTTPClientResponse? {
+        var final: Result<HTTPClientResponse, ToolFailure>?
+        for answer in answers {
+            do throws(ToolFailure) {
+                guard let response = try judge(answer.result, of: answer.address) else { continue }
+                if response.status == .ok { return response }
+                final = final ?? .success(response)
+            } catch {
+                final = final ?? .failure(error)
+            }
+        }
+        return try final?.get()
+    }
+
+    /// Notes answers that have come after a failure.
+    mutating func firstSuccess(among answers: [Inquiry.Answer]) -> HTTPClientResponse? {
+        // discarded: the first failure is the one that is reported
+        (try? judgeAll(answers)).flatMap { $0.status == .ok ? $0 : nil }
+    }
+
+    /// The failure, if no attempt may have taken effect.
+    /// - Throws: exit 75 otherwise.
+    mutating func certain(_ failure: Result<HTTPClientResponse, ToolFailure>) throws(ToolFailure) -> HTTPClientResponse
+    {
+        guard doubt != nil else { return try failure.get() }
+        if case .success(let response) = failure {
+            lastAnswer = "another attempt failed: \(ServerError(response).message)"
+        }
+        throw unknown
     }
 
     mutating func judge(

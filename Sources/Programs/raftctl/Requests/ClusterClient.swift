@@ -17,6 +17,8 @@ final class ClusterClient {
         case none
         /// The second execution has no effect, since the request has an idempotency key or sets an absolute state.
         case once
+        /// As ``once``, but one node's rejection does not show that another will not execute it: a change of the members.
+        case independent
         /// Each execution may change something.
         case eachTime
     }
@@ -49,22 +51,37 @@ final class ClusterClient {
     /// Sends a request until a node gives a final response: any but 401 (another node may know the token), 503 (no leader, overloaded; but
     /// not a member that does not exist) and 504.
     ///
+    /// - Parameter fallback: for a node that rejects the request with 400, as an older release does.
     /// - Throws: exit 69 if there was none in time and nothing can have changed; 75 if it may have; 77 if the token is not accepted or may
     ///   not do this.
     func send(
-        _ request: HTTPClientRequest, to port: Port = .client, effect: Effect
+        _ request: HTTPClientRequest, to port: Port = .client, effect: Effect, fallback: HTTPClientRequest? = nil
+    ) throws(ToolFailure) -> HTTPClientResponse {
+        let inquiry = Inquiry(nodes, request, fallback: fallback)
+        var attempts = Attempts(effect: effect, access: nodes.access)
+        let result = Result { () throws(ToolFailure) in try send(inquiry, to: port, &attempts) }
+        guard effect == .independent else { return try result.get() }
+        if case .success(let response) = result, response.status == .ok { return response }
+        // A node that has not responded yet may still make the change.
+        while inquiry.isOpen {
+            let late = inquiry.takeAnswers(within: ClusterClient.pauseMilliseconds)
+            if let response = attempts.firstSuccess(among: late) { return response }
+        }
+        return try attempts.certain(result)
+    }
+
+    private func send(
+        _ inquiry: Inquiry, to port: Port, _ attempts: inout Attempts
     ) throws(ToolFailure) -> HTTPClientResponse {
         let start = nodes.loop.nowNanoseconds
         let deadline = start + timeoutMilliseconds * 1_000_000
-        let inquiry = Inquiry(nodes, request)
-        var attempts = Attempts(effect: effect, access: nodes.access)
         repeat {
             let addresses = try addresses(of: port, after: attempts)
             for address in addresses
             where !inquiry.awaits(address) && !attempts.isDenied(by: address) && milliseconds(until: deadline) > 0 {
                 inquiry.ask(address, within: milliseconds(until: deadline))
                 // A request that must not be repeated waits for its response.
-                let patience = effect == .eachTime ? .max : patienceMilliseconds
+                let patience = attempts.effect == .eachTime ? .max : patienceMilliseconds
                 if let response = try attempts.judge(inquiry.takeAnswers(within: patience)) { return response }
             }
             if !addresses.isEmpty, addresses.allSatisfy({ attempts.isDenied(by: $0) }) { break }
@@ -224,13 +241,5 @@ extension ClusterClient {
         }
         hasToldOfWaiting = true
         Console.complain("\(reason()); retrying for \((timeoutMilliseconds - passed + 500) / 1000) s (--timeout)")
-    }
-
-    /// True if a node answers that the cluster has no such member.
-    func knows(isGone name: String) -> Bool {
-        guard case .success(let status) = nodes.firstStatus(from: endpoints, where: { $0.leaderID != nil }) else {
-            return false
-        }
-        return !status.hasMember(calledBy: name)
     }
 }

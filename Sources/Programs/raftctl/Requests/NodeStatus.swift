@@ -35,6 +35,14 @@ struct NodeStatus {
         memberAddresses.contains { $0.id == name || $0.address == name } || peers.contains(name)
     }
 
+    /// The committed members' numbers by name; `nil` from a release before 0.11.
+    var memberIDs: JSONObject? { document["member_ids"]?.object }
+
+    /// The number of the member with this ID or address.
+    func memberID(of name: String) -> UInt64? {
+        (memberIDs?[name] ?? memberAddresses.first { $0.address == name }.flatMap { memberIDs?[$0.id] })?.uint64
+    }
+
     /// The id of its cluster; `nil` before there is one.
     var cluster: String? { document["cluster_id"]?.string }
     var clusterID: String { cluster ?? "not formed yet" }

@@ -29,7 +29,7 @@ extension AdminRequest {
     public var words: String {
         switch self {
         case .join(let nodeID, let address, _): "join \(nodeID) at \(address)"
-        case .leave(let nodeID, _): "leave \(nodeID)\(losesCopies ? " --lose-copies" : "")"
+        case .leave(let nodeID, _, _): "leave \(nodeID)\(losesCopies ? " --lose-copies" : "")"
         case .replace(let nodeID, _, _): "replace \(nodeID)\(losesCopies ? " --lose-copies" : "")"
         case .transfer(let nodeID): "transfer leadership to \(nodeID)"
         }

@@ -84,7 +84,7 @@ extension OpenAPISchemas {
             "term": "count", "leader_id": "string|null", "commit_index": "count", "last_applied": "count",
             "log_length": "count", "peers": ["string"],
             "peer_addrs": {"type": "object", "additionalProperties": "string"}, "learners": ["string"],
-            "promoting": ["string"],
+            "promoting": ["string"], "member_ids": {"type": "object", "additionalProperties": "count"},
             "is_learner": "boolean", "cluster_id": "string|null", "first_log_index": "count", "snapshot_index": "count",
             "fault_tolerance": "count", "client_addrs": {"type": "object", "additionalProperties": "string"},
             "removed": "boolean", "not_ready": "string|null",
@@ -96,6 +96,12 @@ extension OpenAPISchemas {
             "as_learner?": "boolean|null"}},
          "MemberChange": {"fields": {
             "node_id": {"type": "string", "description": "A node ID, or a member's HOST:PORT."},
+            "lose_copies?": {"type": ["boolean", "null"],
+                "description": "Proceed even if some heap contents are not on a majority of the other members."}}},
+         "Leave": {"fields": {
+            "node_id": {"type": "string", "description": "A node ID, or a member's HOST:PORT."},
+            "member_id?": {"type": ["integer", "null"], "minimum": 1, "maximum": 4294967295,
+                "description": "From `member_ids` in /raft/status. A later member with the same node ID is not removed."},
             "lose_copies?": {"type": ["boolean", "null"],
                 "description": "Proceed even if some heap contents are not on a majority of the other members."}}},
          "Transfer": {"fields": {"to": "Identifier"}}}

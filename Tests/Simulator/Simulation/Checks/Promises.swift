@@ -21,7 +21,7 @@ struct Promises {
             self.vote = (request.header.term, request.header.sender.instance)
         case .appendEntries, .heartbeat, .installSnapshot, .timeoutNow: promise(request.header.term)
         case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping, .suspend,
-            .joinCheck:
+            .joinCheck, .withdraw:
             break
         }
     }

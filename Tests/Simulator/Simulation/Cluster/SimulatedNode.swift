@@ -26,7 +26,11 @@ public final class SimulatedNode {
     public var joinSettings: JoinSettings?
     /// `--peers`, instead of the other founders.
     public var peers: [PeerSpecification]?
+    /// `--auto-join`, instead of the simulation's setting.
+    public var joinsPeers: Bool?
     public var disk = SimulatedDisk()
+    /// The end of a slow start. Until then its port responds that it is starting.
+    var loadingEnd: Instant?
     /// The running process, if one runs.
     public internal(set) var replica: Replica?
     /// Counts the starts.

@@ -15,6 +15,11 @@ extension Simulation {
         return nextAdminRequest
     }
 
+    /// The operator closes the connection of a request.
+    public func abandon(_ id: UInt64, at node: Int) {
+        queue.add(.input(.abandon(id: id), node: node, boot: nodes[node].boot), at: now)
+    }
+
     func administered(_ answer: AdminResponse, id: UInt64) {
         guard let asker = joinRequests.removeValue(forKey: id) else {
             if case .refused = answer { counters.add(.operatorRefused) }

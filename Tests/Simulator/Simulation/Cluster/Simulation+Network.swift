@@ -69,10 +69,9 @@ extension Simulation {
 
     func arrive(_ request: PeerRequest, exchange: UInt64, at recipient: Int) {
         let node = nodes[recipient]
+        guard node.loadingEnd == nil else { return fail(exchange, .starting(reason: "this node is starting")) }
         guard node.isRunning else { return fail(exchange, .notSent(reason: "connection refused")) }
-        if case .joinCheck(let check) = request.body, let release = Release(node.version),
-            release < Release(0, check == .affiliation ? 10 : 9)
-        {
+        if let needed = request.body.firstRelease, let release = Release(node.version), release < needed {
             return fail(exchange, .unreadable(reason: "responded with status 400"))
         }
         let token = network.token(for: exchange, at: recipient)
@@ -143,5 +142,17 @@ extension Simulation {
                 if !target.isRunning { simulation.counters.add(.leaderPortRefused) }
                 simulation.deliver(.probed(context, target.isRunning ? .connected : .refused), to: asker)
             }, at: someTime)
+    }
+}
+
+extension PeerRequest.Body {
+    /// The first release that reads it, for the messages that tests send to older ones.
+    fileprivate var firstRelease: Release? {
+        switch self {
+        case .joinCheck(.data), .withdraw, .administer(.leave(_, _?, _)): Release(0, 11)
+        case .joinCheck(.affiliation): Release(0, 10)
+        case .joinCheck: Release(0, 9)
+        default: nil
+        }
     }
 }

@@ -14,11 +14,20 @@ extension Simulation {
 
     func isFounder(_ node: SimulatedNode) -> Bool { node.place < settings.founders ?? nodes.count }
 
+    /// Starts a process that needs this time to read its directory.
+    public func start(_ place: Int, loadingMilliseconds: UInt64) {
+        guard loadingMilliseconds > 0, !nodes[place].isRunning else { return start(place) }
+        let end = now.advanced(byMilliseconds: loadingMilliseconds)
+        nodes[place].loadingEnd = end
+        after(milliseconds: loadingMilliseconds) { if $0.nodes[place].loadingEnd == end { $0.start(place) } }
+    }
+
     /// Starts the process of a machine, as a node's start does: identity, recovery, repairs, replica.
     /// - Parameter isInterrupted: whether the power goes while it repairs its log.
     public func start(_ place: Int, isInterrupted: Bool = false) {
         let node = nodes[place]
         guard !node.isRunning, violation == nil else { return }
+        node.loadingEnd = nil
         do throws(Violation) {
             let start = try recover(node)
             if start.tornTail != nil { counters.add(.tornTailCut) }
@@ -53,7 +62,7 @@ extension Simulation {
         let formation = Formation(
             identity: identity, address: node.advertisedAddress ?? node.address,
             isAddressExplicit: node.isAddressExplicit, peers: node.peers ?? founders,
-            needsEverybody: node.joinSettings != nil || settings.replica.healing.joinsPeers)
+            needsEverybody: node.joinSettings != nil || node.joinsPeers ?? settings.replica.healing.joinsPeers)
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
             inviter: format.invitation?.address,
@@ -71,6 +80,7 @@ extension Simulation {
         node.restartsAfterTurn = false
         var settings = settings.replica
         settings.join = node.joinSettings
+        settings.healing.joinsPeers = node.joinsPeers ?? settings.healing.joinsPeers
         settings.predecessors = node.formerDisks.compactMap { Predecessor(in: $0) }
         settings.maxFormat = node.maxFormat
         settings.placement.priority = node.leaderPriority
@@ -125,6 +135,7 @@ extension Simulation {
     /// Cuts the power of a machine.
     public func crash(_ place: Int) {
         let node = nodes[place]
+        node.loadingEnd = nil
         guard node.isRunning else { return }
         node.crashesAfterTurn = false
         end(node)
@@ -179,6 +190,7 @@ extension Simulation {
     /// Kills the process of a machine. Its kernel closes the connections and refuses new ones, and has all that was written.
     public func kill(_ place: Int) {
         let node = nodes[place]
+        node.loadingEnd = nil
         guard let replica = node.replica else { return }
         node.crashesAfterTurn = false
         end(node)
