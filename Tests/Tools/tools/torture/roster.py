@@ -6,7 +6,6 @@ import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from http import HTTPStatus
 
 from testbed.client import Answer, NoAnswer, NotSent
 from testbed.node import Node
@@ -17,8 +16,6 @@ IN, OUT, JOINING, LEAVING, WIPED = "in", "out", "joining", "leaving", "wiped"
 # A node that was told to ask somebody who has left meanwhile is told another.
 JOIN_SECONDS = 6.0
 ASK_SECONDS = 4.0
-PENDING_LEAVE_SECONDS = 30.0
-"""How long a leave with an unknown outcome may still remove a new node of that ID (docs/reference/cluster.md)."""
 
 
 @dataclass
@@ -39,7 +36,6 @@ class Roster:
         self.save = save
         self.began_to_join: dict[str, float] = {}
         self.requests: dict[str, Request] = {}
-        self.earliest_join: dict[str, float] = {}
 
     def ids(self, *states: str) -> list[str]:
         return [node_id for node_id, state in self.states.items() if state in states]
@@ -86,8 +82,7 @@ class Roster:
     def start(self, node: Node) -> None:
         """A node that is a member takes no notice of --join, and one that founds takes none of it being absent."""
         others = [other for other in self.nodes(IN) if other is not node]
-        may_be_removed = time.monotonic() < self.earliest_join.get(node.node_id, 0)
-        if self.states[node.node_id] == JOINING and (not others or may_be_removed):
+        if self.states[node.node_id] == JOINING and not others:
             return
         if node.peers and self.states[node.node_id] == IN:
             node.start()
@@ -135,12 +130,8 @@ class Roster:
         def removal() -> None:
             try:
                 request.answer = leader.administer("/raft/leave", {"node_id": node.node_id}, ASK_SECONDS)
-            except NotSent:
-                return
-            except NoAnswer:
+            except (NotSent, NoAnswer):
                 request.answer = None
-            if request.answer is None or request.answer.status == HTTPStatus.GATEWAY_TIMEOUT:
-                self.earliest_join[node.node_id] = time.monotonic() + PENDING_LEAVE_SECONDS
 
         request.thread = threading.Thread(target=removal, daemon=True)
         request.thread.start()
