@@ -11,9 +11,17 @@ public struct SnapshotReserve: Sendable {
     ///   - stateBytes: the size of the state in memory, which is more than that of its snapshot.
     ///   - queuedBytes: of the entries that are not applied or not written yet.
     ///   - isFreeing: true if files are being removed, or can be without a snapshot.
-    public init?(_ log: SegmentedLog, _ snapshots: Snapshots, stateBytes: UInt64, queuedBytes: UInt64, isFreeing: Bool)
-    {
+    ///   - hasQuota: true if a write has failed although the file system reports enough space.
+    public init?(
+        _ log: SegmentedLog, _ snapshots: Snapshots, stateBytes: UInt64, queuedBytes: UInt64, isFreeing: Bool,
+        hasQuota: Bool
+    ) {
         guard !snapshots.isFutile, log.isWorthCompacting || isFreeing else { return nil }
+        // The free space is unknown, so all that the node frees after a failed snapshot is kept for the next attempt.
+        if hasQuota, snapshots.isRetrying {
+            withheld = 0..<UInt64.max
+            return
+        }
         let segment = log.settings.segmentSize
         let last = snapshots.newest?.size ?? 0
         // An entry may add its bytes to the state, and again to the history.

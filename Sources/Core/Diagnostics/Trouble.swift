@@ -216,6 +216,18 @@ extension Trouble {
             cure: "Free up disk space; writes resume automatically")
     }
 
+    /// A write has failed for lack of space, although the file system reports enough.
+    /// - Parameter rejectsWrites: true if the node leads, and no majority has space.
+    public static func diskQuota(_ name: String, freeBytes: UInt64, rejectsWrites: Bool = false) -> Trouble {
+        Trouble(
+            rejectsWrites ? .critical : .degraded,
+            """
+            \(name) has run out of disk space, although its file system reports \(Printable.size(freeBytes)) free. \
+            A quota or thin volume is the likely cause.\(rejectsWrites ? " Writes are rejected." : "")
+            """, cure: "Raise that limit, and the node resumes automatically: docs/operations/runbook.md, \"Full disk\""
+        )
+    }
+
     /// - Parameter mebibytes: the space that is left.
     public static func diskFills(_ name: String, mebibytes: UInt64) -> Trouble {
         Trouble(

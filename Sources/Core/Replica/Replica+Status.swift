@@ -18,6 +18,10 @@ extension Replica {
     public var troubles: [Trouble] {
         var troubles = comparisonStatus.troubles
         if let trouble = discovery.trouble { troubles.append(trouble) }
+        if let free = storage.unusableBytes {
+            let rejectsWrites: Bool = raft.isLeader && spaceRefusal != nil
+            troubles.append(.diskQuota(identity.nodeID, freeBytes: free, rejectsWrites: rejectsWrites))
+        }
         switch storageState {
         case .healthy: break
         case .full: troubles.append(.diskFull(identity.nodeID))

@@ -150,12 +150,16 @@ public final class Replica {
             storage.preparationWithheld(id, now: now)
             // discarded: there is no file to remove
             _ = log.preparationFailed()
-        case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
+        case .diskStalled(let id, let completed, let reason, let freeBytes):
+            if storage.running[id]?.jobClass != .contents { noteLackOfSpace(reportedFreeBytes: freeBytes) }
+            diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
         case .chunkJobDone(let id, let result): stepChunks(.jobDone(result, id: id), now: now)
         case .leftoversFound(let paths): leftoversFound(paths)
         case .snapshotWritten(let result): snapshotWritten(result, now: now)
-        case .snapshotNotWritten(let id, let reason): snapshotNotWritten(id, reason: reason, now: now)
+        case .snapshotNotWritten(let id, let reason, let freeBytes):
+            noteLackOfSpace(reportedFreeBytes: freeBytes)
+            snapshotNotWritten(id, reason: reason, now: now)
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
         case .administer(let request, let id): administer(request, id: id, now: now)

@@ -12,12 +12,21 @@ public struct DiskFailure: Error, Sendable, Equatable, CustomStringConvertible {
 
     /// True if the file system has run out of inodes, which `errno` does not tell from a lack of bytes.
     private let lacksInodes: Bool
+    /// The free bytes that the file system reported at a failure for lack of space; 0 if it had no inodes left.
+    public let reportedFreeBytes: UInt64
 
     public init(operation: String, path: String, code: Int32) {
-        lacksInodes = code == ENOSPC && FreeSpace(of: PrivateFolder.parent(of: path))?.hasInodes(1) == false
+        let space: FreeSpace? = code == ENOSPC || code == EDQUOT ? FreeSpace(of: PrivateFolder.parent(of: path)) : nil
+        lacksInodes = code == ENOSPC && space?.hasInodes(1) == false
+        reportedFreeBytes = lacksInodes ? 0 : space?.bytes ?? 0
         self.operation = operation
         self.path = path
         self.code = code
+    }
+
+    /// Ignores the free space, which other programs change.
+    public static func == (first: DiskFailure, second: DiskFailure) -> Bool {
+        first.operation == second.operation && first.path == second.path && first.code == second.code
     }
 
     /// True if there is no space, or the quota is used up: freeing some is the cure.

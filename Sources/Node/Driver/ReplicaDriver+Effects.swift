@@ -59,7 +59,8 @@ extension ReplicaDriver {
             switch outcome {
             case .done: self?.receive(.diskCompleted(job.id))
             case .stalled(let failure, let completed):
-                self?.receive(.diskStalled(job.id, completed: completed, reason: "\(failure)"))
+                let free: UInt64 = failure.reportedFreeBytes
+                self?.receive(.diskStalled(job.id, completed: completed, reason: "\(failure)", freeBytes: free))
             case .failed(let failure): self?.stop(after: failure)
             }
         }
@@ -78,7 +79,8 @@ extension ReplicaDriver {
         disk.write(writer) { [weak self] outcome in
             switch outcome {
             case .written(let result): self?.receive(.snapshotWritten(result))
-            case .stalled(let failure): self?.receive(.snapshotNotWritten(id: id, reason: "\(failure)"))
+            case .stalled(let failure):
+                self?.receive(.snapshotNotWritten(id: id, reason: "\(failure)", freeBytes: failure.reportedFreeBytes))
             case .failed(let failure): self?.stop(after: failure)
             }
         }

@@ -23,6 +23,14 @@ import Tiers
         try Deployment(seed: seed, snapshotLogBytes: 1 << 30).run()
     }
 
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>) func someQuotas(seed: UInt64) throws {
+        try Deployment(seed: seed, hasQuota: true).run()
+    }
+
+    @Test(.extended, arguments: 13...200 as ClosedRange<UInt64>) func manyQuotas(seed: UInt64) throws {
+        try Deployment(seed: seed, hasQuota: true).run()
+    }
+
     /// Keeping space for a snapshot that cannot fit would only end the writes sooner.
     @Test(.slow) func aDiskThatIsTooSmallForASnapshotIsUsedUp() throws {
         var settings = SimulationSettings()
@@ -50,13 +58,16 @@ private final class Deployment {
     private let clients: Int
     private let pauseMilliseconds: UInt64
     private let spare: Int
-    private let advice: (state: Int, segments: Int)
+    private let advice: (state: Int, segments: Int, bytes: Int)
+    /// The ratio of the default limits of queued entries to those of this cluster. The advised constant shrinks by it.
+    private var scale: Int = 1
     private var capacity = 0
     private var sent = 0
     private var acknowledged = 0
     private var isWriting = true
 
-    init(seed: UInt64, snapshotLogBytes: UInt64? = nil) throws {
+    /// - Parameter hasQuota: true if the file system reports far more free space than the nodes may use.
+    init(seed: UInt64, snapshotLogBytes: UInt64? = nil, hasQuota: Bool = false) throws {
         var random = SeededRandom(seed: seed)
         segment = random.pick([64, 128, 256]) << 10
         let state = Int(Double(segment) * pow(2, Double.random(in: -1.5...3, using: &random)))
@@ -65,26 +76,38 @@ private final class Deployment {
         clients = min(heaps, random.pick([1, 4, 16]))
         pauseMilliseconds = random.pick([0, 0, 3, 30])
         spare = random.pick([0, 0, segment / 2, segment, 3 * segment])
-        advice = try Self.advice()
+        advice = try Self.advice(under: hasQuota ? "## Disk quotas" : "## Sizing")
         var settings = SimulationSettings()
         settings.nodes = random.pick([1, 3, 3, 3, 5])
         settings.publishesAttributes = true
         settings.replica.log = SegmentedLog.Settings(segmentSize: UInt64(segment), maxBatchSize: segment / 4)
         if let snapshotLogBytes { settings.replica.snapshotLogBytes = snapshotLogBytes }
+        if hasQuota {
+            settings.replica.snapshotEntries = random.pick([1, 20, 200, 100_000, .max])
+            scale = settings.replica.maxPendingBytes / (segment * random.pick([1, 1, 4]))
+            settings.replica.maxPendingBytes /= scale
+            settings.replica.raft.maxInflightBytes /= scale
+        }
         settings.replica.snapshotChunkBytes = 16 << 10
         // The default ratio to a segment.
         settings.replica.raft.maxBytesPerAppend = segment / 64
         simulation = try Simulation.formed(settings, seed: seed)
-        for node in simulation.nodes { node.diskSpeed = random.pick([2, 10, 100]) }
+        for node in simulation.nodes {
+            node.diskSpeed = random.pick([2, 10, 100])
+            node.overstatedBytes = hasQuota ? 1 << 40 : 0
+        }
         self.random = random
     }
 
-    /// The factors in the manual's formula.
-    private static func advice() throws -> (state: Int, segments: Int) {
+    /// The factors in the manual's first formula after a heading.
+    private static func advice(under heading: String) throws -> (state: Int, segments: Int, bytes: Int) {
         let page = URL(filePath: #filePath + "/../../../../docs/operations/capacity.md").standardized
-        let text = try String(contentsOf: page, encoding: .utf8)
-        let formula = try #require(text.firstMatch(of: /`(\d+) × \(state \+ history\) \+ (\d+) × segment`/))
-        return (try #require(Int(formula.1)), try #require(Int(formula.2)))
+        let whole: String = try String(contentsOf: page, encoding: .utf8)
+        let text: Substring = whole[try #require(whole.firstRange(of: heading)).upperBound...]
+        let formula = try #require(
+            text.firstMatch(of: /`(\d+) × \(state \+ history\) \+ (\d+) × segment(?: \+ (\d+) MiB)?`/))
+        let mebibytes: Int = try #require(Int(formula.3 ?? "0"))
+        return (try #require(Int(formula.1)), try #require(Int(formula.2)), mebibytes << 20)
     }
 
     func run() throws {
@@ -117,7 +140,7 @@ private final class Deployment {
 
     /// The history of changes grows slowly, and the advised size with it.
     private func resize(for stateBytes: Int) {
-        capacity = max(capacity, advice.state * stateBytes + advice.segments * segment + spare)
+        capacity = max(capacity, advice.state * stateBytes + advice.segments * segment + advice.bytes / scale + spare)
         for node in simulation.nodes { node.capacity = capacity }
     }
 

@@ -72,8 +72,17 @@ extension Replica {
             guard isDiskFull, storage.protectsSnapshot else { return nil }
             return "\(identity.nodeID) keeps its remaining disk space for a snapshot; writes resume after that"
         }
-        return
+        let reason: String =
             "no majority has disk space: the disks of \(full.map(\.name).joined(separator: ", ")) are full; writes resume when space is freed"
+        if let free = storage.unusableBytes {
+            return "\(reason); \(Trouble.diskQuota(identity.nodeID, freeBytes: free))"
+        }
+        guard !isDiskFull else { return reason }
+        // Followers do not send their free space to the leader.
+        return """
+            \(reason). If df shows free space there, a quota or thin volume is the likely cause: raftctl status \
+            has the figures and the remedy
+            """
     }
 
     /// The reason why an operation may not enlarge the state; `nil` if it may.

@@ -58,7 +58,8 @@ extension Replica {
         let isRetaining = log.segmentCount(through: snapshots.newestIndex) > 0 || snapshots.hasWork || receiver.hasFile
         let reserve = SnapshotReserve(
             log, snapshots, stateBytes: UInt64(stateMachine.approximateBytes), queuedBytes: UInt64(backlog),
-            isFreeing: storage.isRemovingFiles || isRetaining && log.isWorthCompacting)
+            isFreeing: storage.isRemovingFiles || isRetaining && log.isWorthCompacting,
+            hasQuota: storage.unusableBytes != nil)
         storage.preparationJob = emitJob(.preparation, operations, leaving: reserve)
     }
 

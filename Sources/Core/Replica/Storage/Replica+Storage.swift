@@ -20,6 +20,9 @@ struct Storage {
 
     /// The reason for which the disk is not healthy, for people.
     var reason = ""
+    /// The free bytes that the file system reported when a write last failed, if they should have sufficed.
+    /// `nil` once nothing waits for space.
+    var unusableBytes: UInt64?
     /// The jobs that the disk is performing, by id; looked up.
     var running: [DiskJob.ID: DiskJob] = [:]
     var stalls: [Stall] = []
@@ -119,6 +122,14 @@ extension Replica {
         }
     }
 
+    /// Records whether the reported free space explains a write's failure.
+    func noteLackOfSpace(reportedFreeBytes free: UInt64) {
+        // No write is larger than a segment, and a full file system may still report a few MiB.
+        guard free >= settings.log.segmentSize + (16 << 20) else { return storage.unusableBytes = nil }
+        if storage.unusableBytes == nil { report(.warning, "\(Trouble.diskQuota(identity.nodeID, freeBytes: free))") }
+        storage.unusableBytes = free
+    }
+
     /// Gives the disk the jobs again whose pause is over.
     private func retryStalls(now: Instant) {
         guard !storage.stalls.isEmpty else { return }
@@ -134,6 +145,11 @@ extension Replica {
 
     /// Retries jobs that have stalled, and tells the engine when the state of the disk changes. Once a turn.
     func watchStorage(now: Instant) {
+        if storage.unusableBytes != nil, !storage.lacksNextSegment, storage.stalledLogJob == nil,
+            storage.stalls.isEmpty, snapshotTrouble == nil
+        {
+            storage.unusableBytes = nil
+        }
         retryStalls(now: now)
         let state = currentStorageState(now: now)
         if state != storageState {

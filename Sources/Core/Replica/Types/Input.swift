@@ -25,8 +25,8 @@ public enum Input: Sendable {
     /// The job's `snapshotReserve` does not admit the segment, so nothing was done.
     case segmentWithheld(DiskJob.ID)
     /// An `Effect.disk` met a disk without space (ENOSPC, EDQUOT) at operation number `completed`, counted from 0: the ones before are
-    /// done, of this one nothing counts, and none after it was tried.
-    case diskStalled(DiskJob.ID, completed: Int, reason: String)
+    /// done, of this one nothing counts, and none after it was tried. The file system reported `freeBytes` at that moment.
+    case diskStalled(DiskJob.ID, completed: Int, reason: String, freeBytes: UInt64)
     /// The result of an `Effect.readLog`: empty if the file is gone, `nil` if the disk could not read it.
     case logRead(LogRead, [UInt8]?, for: Member.Number)
     /// The result of an `Effect.chunkJob`.
@@ -39,7 +39,7 @@ public enum Input: Sendable {
     /// An `Effect.writeSnapshot` is done: the file is durable.
     case snapshotWritten(SnapshotWriter.Result)
     /// An `Effect.writeSnapshot` was given up for want of space; what it had written is removed.
-    case snapshotNotWritten(id: UInt64, reason: String)
+    case snapshotNotWritten(id: UInt64, reason: String, freeBytes: UInt64)
     /// The result of an `Effect.loadSnapshot`.
     indirect case snapshotLoaded(id: UInt64, Result<PreparedSnapshot, RecoveryFailure>)
     /// The result of an `Effect.readSnapshot`; `nil` if the disk could not read it.

@@ -45,6 +45,8 @@ public final class SimulatedNode {
     public var hasNoSpace = false
     /// The size of the disk in bytes; `nil` if it is unlimited.
     public var capacity: Int?
+    /// The bytes that the file system reports as free beyond ``capacity``, as it does under a quota.
+    public var overstatedBytes: Int = 0
     /// The bytes that each job of the disk writes in a microsecond; `nil` if its size does not matter.
     public var diskSpeed: Int?
     /// True if the power goes as soon as the node has sent what its next turn led to.
@@ -122,18 +124,21 @@ public final class SimulatedNode {
         return operations.count
     }
 
+    /// The free space that the file system reports; 0 if it reports none.
+    var reportedFreeBytes: UInt64 { UInt64(max(0, (capacity ?? 0) - disk.usedBytes) + overstatedBytes) }
+
     /// True if the job's segment would take the space of a snapshot.
     func isWithheld(_ job: DiskJob) -> Bool {
         guard let capacity, let reserve = job.snapshotReserve else { return false }
         let written = disk.names[SnapshotFile.writingPath].map { disk.files[$0].contents.count } ?? 0
-        return !reserve.admitsSegment(freeBytes: UInt64(max(0, capacity - disk.usedBytes + written)))
+        return !reserve.admitsSegment(freeBytes: UInt64(max(0, capacity + overstatedBytes - disk.usedBytes + written)))
     }
 
     /// Reports the free space beyond the daemon's `LogReserve`.
     func measureSpace() {
         guard let capacity, let replica else { return }
         let reserve = 5 * Int(replica.settings.log.segmentSize) + replica.stateMachine.approximateBytes
-        replica.chunks.freeDiskBytes = UInt64(max(0, capacity - disk.usedBytes - reserve))
+        replica.chunks.freeDiskBytes = UInt64(max(0, capacity + overstatedBytes - disk.usedBytes - reserve))
     }
 
     /// True for the removal of a chunk that a fault has taken.

@@ -44,7 +44,10 @@ extension Simulation {
             node.observedChunks.spoilt = node.observedChunks.spoilt.filter { !node.disk.holds($0) }
         }
         deliver(
-            isDone ? .diskCompleted(job.id) : .diskStalled(job.id, completed: completed, reason: "no space left"),
+            isDone
+                ? .diskCompleted(job.id)
+                : .diskStalled(
+                    job.id, completed: completed, reason: "no space left", freeBytes: node.reportedFreeBytes),
             to: node.place, boot: boot)
     }
 
@@ -94,7 +97,9 @@ extension Simulation {
         if node.perform(operations) == operations.count { return write(writer, at: node) }
         node.disk.perform(writer.abandon())
         noteStall()
-        deliver(.snapshotNotWritten(id: writer.id, reason: "no space left"), to: node.place, boot: boot)
+        deliver(
+            .snapshotNotWritten(id: writer.id, reason: "no space left", freeBytes: node.reportedFreeBytes),
+            to: node.place, boot: boot)
     }
 
     // MARK: Reads
