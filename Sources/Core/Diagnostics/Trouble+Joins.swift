@@ -63,7 +63,7 @@ extension Trouble {
         """
     }
 
-    /// What a node knows of the listed peer that it waits for.
+    /// The reason why a node waits for a listed peer.
     public enum AwaitedPeer: String, Sendable {
         case hadCluster = "belonged to another cluster when it last responded"
         case wasStarting = "has reported that it is starting, and may have data"

@@ -82,6 +82,7 @@ private final class Site {
         try start()
         try watch(forMilliseconds: pick([0, 300, 2_000, 6_000]))
         try outage()
+        try simulation.wait { simulation.nodes.allSatisfy(\.isRunning) }
         try watch(forMilliseconds: 8_000)
         try checkAdvice()
         try checkGrowth()
@@ -164,7 +165,7 @@ private final class Site {
         for place in inConflict where length > 0 && machines[place].flags == .peers {
             let reason = simulation.reason(place)
             let namesAddress = simulation.nodes.contains { $0.place != place && reason.contains($0.address) }
-            try require(namesAddress, "n\(place + 1) names no address")
+            try require(namesAddress || reason.contains("raftctl replace"), "n\(place + 1) names no address")
         }
         note("the outage ends")
         simulation.network.heal()

@@ -36,6 +36,7 @@ extension Discovery {
             if answer.peers.isEmpty, formation == nil { followJoinChain(from: header, at: target) }
             return formWith(header.sender, answer, now: now)
         }
+        withdrawBootstrap()
         formation = nil
         self.clusterJoin?.hasMetCluster = true
         self.clusterJoin?.lastCluster = header.clusterID

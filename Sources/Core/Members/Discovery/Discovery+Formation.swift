@@ -24,11 +24,9 @@ extension Discovery {
         case .refused(.wiped(_, let cluster)): join(cluster)
         case .refused(.stranger(_, let cluster)) where clusterJoin != nil || settings.join != nil: join(cluster)
         case .refused(.stranger(_, let cluster)) where settings.healing.joinsPeers:
-            if reported.hasMetMajority { outputs.append(.engine(.bootstrap(.none))) }
             join(cluster)
             clusterJoin?.isVolunteer = true
         case .refused(.stranger(_, let cluster)):
-            if reported.hasMetMajority { outputs.append(.engine(.bootstrap(.none))) }
             report(.warning, joinInstructions(for: cluster))
         case .refused(let reason):
             if reason.isFatal {
@@ -43,20 +41,25 @@ extension Discovery {
     private func postponeFormation() -> Bool {
         guard let current = formation?.formation else { return false }
         let hasFindings = current.peers.contains { findings.concern($0.address) }
-        if hasFindings { handle(.expectsCluster) }
+        if hasFindings {
+            handle(.expectsCluster)
+            withdrawBootstrap()
+        }
         // A peer that is merely starting is usual.
         reportWait(findings.conflicts.isEmpty ? nil : awaitedPeer)
         switch current.state {
         case .awaitingLeader, .refused: return false
-        case .gathering, .ready:
-            if hasFindings, reported.hasMetMajority {
-                reported.hasMetMajority = false
-                formation?.forgetNews()
-                outputs.append(.engine(.bootstrap(.none)))
-            }
-            // The response of a peer that is starting may come after those of a majority.
-            return hasFindings || standing == .renamed || !current.hasTriedAll
+        // The response of a peer that is starting may come after those of a majority.
+        case .gathering, .ready: return hasFindings || standing == .renamed || !current.hasTriedAll
         }
+    }
+
+    /// Ends this node's part in the election for a new cluster.
+    func withdrawBootstrap() {
+        guard reported.hasMetMajority else { return }
+        reported.hasMetMajority = false
+        formation?.forgetNews()
+        outputs.append(.engine(.bootstrap(.none)))
     }
 
     /// The time of the next questions to peers.

@@ -48,7 +48,8 @@ extension Discovery {
         if let survey, isStartingAfresh { return (.founder, survey.formation.otherMembers) }
         if standing == .removed || standing == .suspended {
             // A nameless entry would mean that the cluster awaits a founder.
-            return (.waiting, view.configuration.members.map { .init(nodeID: $0.name, address: $0.address) })
+            let named = view.configuration.members.filter { $0.nodeID != nil }
+            return (.waiting, named.map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) })
         }
         guard !standing.isWithdrawn else { return (.waiting, []) }
         guard view.isFormed else {
