@@ -25,6 +25,8 @@ import Testing
             try decode("join", #"{"as_learner":true,"addr":"[::1]:4000","node_id":"n2"}"#)
                 == .join(nodeID: "n2", address: "[::1]:4000", asLearner: true))
         #expect(try decode("leave", #"{"node_id":"n2"}"#) == .leave(nodeID: "n2"))
+        #expect(try decode("leave", #"{"node_id":"n2","member_id":4}"#) == .leave(nodeID: "n2", member: 4))
+        #expect(try decode("leave", #"{"node_id":"n2","member_id":null}"#) == .leave(nodeID: "n2"))
         // Which disk is meant, the node that is asked finds out.
         #expect(try decode("replace", #"{"node_id":"n2"}"#) == .replace(nodeID: "n2", instance: .none))
         // A founder without an id that never came goes by its address.
@@ -45,6 +47,9 @@ import Testing
         // A misspelt as_learner would make a voter.
         ("join", #"{"node_id":"n2","addr":"h:1","as_leaner":true}"#, "invalid_field"),
         ("leave", #"{"to":"n2"}"#, "invalid_field"),
+        ("leave", #"{"node_id":"n2","member_id":0}"#, "invalid_field"),
+        ("leave", #"{"node_id":"n2","member_id":"4"}"#, "invalid_field"),
+        ("leave", #"{"node_id":"n2","member_id":4294967296}"#, "invalid_field"),
         ("replace", #"{"node_id":"n2","instance":"1"}"#, "invalid_field"),
         ("transfer", #"{"node_id":"n2"}"#, "invalid_field"),
     ])

@@ -24,11 +24,12 @@ import Testing
         isLearner: Bool = false, isRemoved: Bool = false, clientAddress: String? = "h1:8080",
         announced: [(nodeID: String, address: String)] = [("n2", "h2:8080")]
     ) throws -> JSONObject {
-        let status = ReplicaStatus(
+        var status = ReplicaStatus(
             nodeID: "n1", role: role, term: 7, leaderID: leaderID, commitIndex: 11, lastApplied: 10, lastLogIndex: 12,
             firstLogIndex: 8, clusterID: configuration.clusterID, configuration: configuration, snapshotIndex: 9,
             isLearner: isLearner, isRemoved: isRemoved, clientAddresses: announced, faultTolerance: 1, isReady: true,
             reason: "")
+        status.committedMembers = Array(configuration.members.prefix(3))
         let state = NodeState(status: status, clientAddress: clientAddress)
         return try #require(try Status.response(state).json().object)
     }
@@ -39,6 +40,7 @@ import Testing
             "log_length": 12,
             "peers": ["h2:2", "h3:3", "h4:4"],
             "peer_addrs": ["n1": "h1:1", "n2": "h2:2", "n4": "h4:4"],
+            "member_ids": ["n1": 1, "n2": 2, "h3:3": 3],
             "learners": ["n4"],
             "promoting": [],
             "is_learner": false,

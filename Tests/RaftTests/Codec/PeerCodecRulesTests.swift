@@ -99,7 +99,7 @@ import Testing
         #expect(
             Self.reason(Self.appendEntries(previous: (4, 3), entries: [(5, 3)]))
                 == .malformed("entry's kind: 3 is unknown"))
-        #expect(Self.reason(Self.frame(kind: 20) { _ in }) == .unknownKind(20))
+        #expect(Self.reason(Self.frame(kind: 22) { _ in }) == .unknownKind(22))
     }
 
     @Test func positionsCanExist() {
@@ -209,7 +209,8 @@ import Testing
         #expect(administer(2, nodeID: "n3") == nil)
         #expect(administer(2, nodeID: "") == .malformed("node id: empty"))
         #expect(administer(3, nodeID: String(repeating: "x", count: 256)) != nil)
-        #expect(administer(7, nodeID: "n3") == .malformed("admin request: 7 is unknown"))
+        #expect(administer(8, nodeID: "n3") == .malformed("admin request: 8 is unknown"))
+        #expect(administer(7, nodeID: "n3") != nil, "no number")
         #expect(administer(1, nodeID: "n3") != nil, "no address")
         #expect(administer(4, nodeID: "n3") != nil, "no disk")
     }

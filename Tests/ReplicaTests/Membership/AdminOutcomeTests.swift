@@ -248,6 +248,8 @@ private final class Admin {
     // MARK: Rules
 
     private func observe(_ node: SimulatedNode) {
+        // The health status of a node that logs nothing is not rendered again, which shortens a run.
+        node.nextDiagnostics = .never
         for attempt in attempts where attempt.node === node && attempt.end == nil && attempt.boot == node.boot {
             if !attempt.hasGivenUp { attempt.wasNeverSeen = false }
             if attempt.hasGivenUp || simulation.adminAnswers[attempt.id] != nil { attempt.end = simulation.now }

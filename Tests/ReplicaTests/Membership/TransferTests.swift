@@ -58,7 +58,8 @@ import Tiers
         let (leader, followers) = try simulation.roles()
         simulation.network.losesRequest = { request, _, _ in request.body == .timeoutNow }
         let refusal = try simulation.refusal(of: .transfer(to: simulation.nodes[followers[0]].nodeID), at: leader)
-        #expect(refusal.code == .unavailable && refusal.message.contains("did not take over"), "\(refusal)")
+        // The message may be delayed rather than lost.
+        #expect(refusal.code == .timeout && refusal.message.contains("has not taken over"), "\(refusal)")
         #expect(try simulation.roles().leader == leader)
         try simulation.put("key", "value", at: followers[0])
     }

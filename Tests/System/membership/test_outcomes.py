@@ -38,7 +38,12 @@ def connect(node, port=None):
 
 def post(connection, path, document, token=None):
     body = json.dumps(document)
-    head = [f"POST {path} HTTP/1.1", "Host: localhost", "Content-Type: application/json", f"Content-Length: {len(body)}"]
+    head = [
+        f"POST {path} HTTP/1.1",
+        "Host: localhost",
+        "Content-Type: application/json",
+        f"Content-Length: {len(body)}",
+    ]
     head += [f"Authorization: Bearer {token}"] if token else []
     connection.sendall("\r\n".join([*head, "", body]).encode())
 

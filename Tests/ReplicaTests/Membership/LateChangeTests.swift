@@ -1,0 +1,128 @@
+import Raft
+import Replica
+import Simulation
+import StateMachine
+import Testing
+import Tiers
+
+/// The narrow windows in which a request could outlive its answer, which ``AdminOutcomeTests`` rarely draws.
+@Suite struct LateChangeTests {
+    private let simulation: Simulation
+    private let leader: Int
+    private let entry: Int
+    private let subject: SimulatedNode
+
+    init() throws {
+        simulation = try Simulation.founded(by: 5, of: 5)
+        simulation.network.settings.administrationTimeoutMicroseconds = 1_000 * PeerTimeouts.administrationMilliseconds
+        simulation.run(forMilliseconds: 1_000)
+        let roles = try simulation.roles()
+        leader = roles.leader
+        entry = roles.followers[0]
+        subject = simulation.nodes[roles.followers[1]]
+    }
+
+    private var leave: AdminRequest { .leave(nodeID: subject.nodeID) }
+
+    private func isMemberLater() -> Bool {
+        simulation.run(forMilliseconds: 12_000)
+        return simulation.violation == nil && simulation.committed.member(named: subject.nodeID) != nil
+    }
+
+    private func code(of id: UInt64) -> AdminRefusal.Code? {
+        if case .refused(let refusal)? = simulation.adminAnswers[id] { refusal.code } else { nil }
+    }
+
+    private func leaveAndJoin() throws {
+        try simulation.change(leave, at: leader)
+        try simulation.change(.join(subject), at: leader)
+    }
+
+    @Test(.slow, arguments: [Version.current, "0.10.0"])
+    func aLeaveWithANumberSparesALaterMember(leaderVersion: String) throws {
+        let number = simulation.committed.member(named: subject.nodeID)?.number
+        try leaveAndJoin()
+        try runLeader(withVersion: leaderVersion)
+        let late = AdminRequest.leave(nodeID: subject.nodeID, member: number)
+        for place in [entry, leader] { #expect(try simulation.refusal(of: late, at: place).code == .conflict) }
+        #expect(isMemberLater())
+        let present = simulation.committed.member(named: subject.nodeID)?.number
+        try simulation.change(.leave(nodeID: subject.nodeID, member: present), at: entry)
+        #expect(!isMemberLater())
+    }
+
+    private func runLeader(withVersion version: String) throws {
+        simulation.kill(leader)
+        simulation.nodes[leader].version = version
+        simulation.start(leader)
+        simulation.run(forMilliseconds: 3_000)
+        try simulation.change(.transfer(to: simulation.nodes[leader].nodeID), at: entry)
+        simulation.run(forMilliseconds: 500)
+    }
+
+    @Test(.slow) func aNodeThatResumesMeansTheMemberFromBeforeItsPause() throws {
+        simulation.pause(entry)
+        try leaveAndJoin()
+        simulation.run(forMilliseconds: 3_000)
+        simulation.resume(entry)
+        // It reads the news before the request.
+        let replica = try simulation.replica(entry)
+        try simulation.wait { replica.raft.configuration == simulation.committed }
+        simulation.run(forMilliseconds: 1)
+        #expect(try simulation.refusal(of: leave, at: entry).code == .conflict)
+        #expect(isMemberLater())
+        try simulation.change(leave, at: entry)
+    }
+
+    @Test(.slow) func aLeaderThatResumesBeginsNothingForAClientThatHasGone() throws {
+        simulation.pause(leader)
+        let id = simulation.administer(leave, at: entry)
+        simulation.run(forMilliseconds: 20)
+        simulation.abandon(id, at: entry)
+        simulation.run(forMilliseconds: 20)
+        simulation.resume(leader)
+        #expect(isMemberLater())
+    }
+
+    @Test(.slow) func anEqualRequestOutlastsTheWithdrawalOfAnother() throws {
+        simulation.pause(leader)
+        let ids = (0..<2).map { _ in simulation.administer(leave, at: entry) }
+        simulation.run(forMilliseconds: 20)
+        simulation.abandon(ids[0], at: entry)
+        simulation.run(forMilliseconds: 20)
+        simulation.resume(leader)
+        #expect(!isMemberLater() && simulation.adminAnswers[ids[1]] == .done)
+    }
+
+    @Test(.slow) func aChangeThatEndsDuringItsProofIsCancelled() throws {
+        let id = simulation.administer(leave, at: leader)
+        let replica = try simulation.replica(leader)
+        try simulation.wait { replica.raft.isProvingQuorum }
+        simulation.abandon(id, at: leader)
+        #expect(isMemberLater())
+    }
+
+    @Test(.slow) func aTransferWhoseTargetWasToldHasAnUnknownOutcome() throws {
+        simulation.network.losesRequest = { [simulation, subject] request, _, _ in
+            if request.body == .timeoutNow { simulation.pause(subject.place) }
+            return false
+        }
+        #expect(try simulation.refusal(of: .transfer(to: subject.nodeID), at: leader).code == .timeout)
+    }
+
+    @Test(.slow) func aTransferWhoseTargetWasNotToldFailsForCertain() throws {
+        let term = try simulation.replica(leader).raft.currentTerm
+        simulation.pause(subject.place)
+        #expect(try simulation.refusal(of: .transfer(to: subject.nodeID), at: leader).code == .unavailable)
+        simulation.resume(subject.place)
+        simulation.run(forMilliseconds: 3_000)
+        #expect(try simulation.replica(leader).raft.currentTerm == term)
+    }
+
+    @Test(.slow) func aRejectionAfterAnInterruptedAttemptIsNoDefiniteFailure() throws {
+        simulation.pause(leader)
+        let id = simulation.administer(.join(nodeID: "n9", address: "nowhere:1", asLearner: false), at: entry)
+        try simulation.wait { simulation.adminAnswers[id] != nil }
+        #expect(code(of: id) == .timeout)
+    }
+}
