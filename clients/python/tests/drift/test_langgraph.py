@@ -4,7 +4,7 @@ import pytest
 
 from .adapters import Adapter
 
-DECISIONS = ["frameworks/test_langgraph_decisions.py"]
+DECISIONS = ["frameworks/test_langgraph_decisions.py", "frameworks/test_langgraph_pruned.py"]
 STORE = ["langgraph_saver/test_vanished.py"]
 CLASSES = [
     "copying/test_failures.py::test_unreadable_threads_are_named_and_the_others_copied",

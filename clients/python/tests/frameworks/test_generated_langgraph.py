@@ -1,8 +1,9 @@
-"""Generated graphs in replies, with a fault at each step."""
+"""Generated graphs in replies, with a fault at each step, or with clicks on earlier replies."""
 
 import pytest
 from generated_replies import check_agents
 
+from .generated_clicks import check_clicks
 from .generated_graphs import GraphChat
 
 
@@ -14,3 +15,13 @@ def test_a_few_agents(node):
 @pytest.mark.nightly(job="generated-agents")
 def test_many_agents(node, seed):
     check_agents(GraphChat, node.url, seed, 200)
+
+
+@pytest.mark.ci
+def test_old_clicks_in_a_few_agents(node):
+    assert check_clicks(node.url, 13, 2)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_old_clicks_in_many_agents(node, seed):
+    check_clicks(node.url, seed, 100)

@@ -110,6 +110,9 @@ class Shop:
     async def expire(self, id):
         await self.client.session(self.replies.reply(id).name).delete()
 
+    async def prune(self):
+        await self.graph.checkpointer.aprune([self.config["configurable"]["thread_id"]])
+
 
 @asynccontextmanager
 async def shop_at(node, place, breakpoints, approved, saver=RaftdSaver):

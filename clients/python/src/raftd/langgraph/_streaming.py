@@ -60,7 +60,7 @@ async def stream_reply(
     thread = str(settings["thread_id"])
     state = await graph.aget_state(address(thread), subgraphs=True)
     async with framework_run(reply, lease, position_of(state), show_result) as run:
-        inputs = Inputs(run, graph, state)
+        inputs = Inputs(run, graph, state, options.get("durability"))
         attempt = await inputs.attempt(input, settings.pop("checkpoint_id", None))
         answer = Answer(run, graph, attempt.known, only_stored)
         events = Events(inner, answer.note_plain)

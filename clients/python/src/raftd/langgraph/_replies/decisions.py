@@ -13,7 +13,7 @@ from ..._conversations.output import Activity
 from ..._conversations.run import Run
 from . import commands
 from .guard import REPLY
-from .history import History
+from .history import History, Lineage, parent_of
 
 AFTER = "after-"
 EDITS = ("update", "fork")
@@ -41,44 +41,65 @@ def attempts_of(run: Run) -> re.Pattern[str]:
 
 
 async def newest_checkpoints(history: History, run: Run | None) -> tuple[set[str], CheckpointTuple | None]:
-    """In all subgraphs: the ids of those that earlier attempts of the run or its decision wrote, and the one before."""
+    """In all subgraphs: the ids of those that earlier attempts of the run or its decision wrote, and the one before.
+    That is an edit only if the edited checkpoint was deleted."""
     ids: set[str] = set()
     other = None
+    orphan = None
     async with aclosing(history.newest_first()) as newest_first:
         async for saved in newest_first:
+            is_root = not saved.config["configurable"].get("checkpoint_ns")
+            if orphan and saved.checkpoint["id"] < parent_of(orphan):
+                break
+            if is_root:
+                orphan = saved if _is_edit(saved) and parent_of(saved) else None
             if run and attempts_of(run).fullmatch(_writer(saved)):
                 ids.add(saved.checkpoint["id"])
-            elif saved.metadata.get("source") not in EDITS:
+            elif not _is_edit(saved):
                 other = other or saved
-                if not saved.config["configurable"].get("checkpoint_ns"):
+                if is_root:
                     break
-    return ids, other
+    return ids, other or orphan
 
 
-async def is_outdated(run: Run, history: History, newest: CheckpointTuple | None) -> bool:
-    """Whether it is named after a reply whose pause the thread may have left."""
+async def objection(run: Run, history: History, newest: CheckpointTuple | None) -> str | None:
+    """Why the decision does not count, if it is named after a reply whose pause the thread may have left."""
     if not (newest and run.decides and run.decides.startswith(AFTER)):
-        return False
+        return None
     paused = run.decides.removeprefix(AFTER)
     # The decisions that have followed the checkpoint's reply have paused at the same checkpoint.
     if (writer := _writer(newest)) and re.fullmatch(rf"({AFTER})*{re.escape(writer)}(~\d+)*", paused):
-        return False
-    if (notes := await run.notes_of(paused)) is not None:
-        return newest.checkpoint["id"] != notes.get("paused_at")
-    return await _may_be_reply(paused, history)
+        return None
+    if (notes := await run.notes_of(paused)) is None:
+        return await _objection_to_label(paused, history)
+    current = [newest.checkpoint["id"], parent_of(newest)] if _is_edit(newest) else [newest.checkpoint["id"]]
+    return None if notes.get("paused_at") in current else f"no checkpoint shows that reply {paused} is still paused"
 
 
-async def _may_be_reply(name: str, history: History) -> bool:
-    """False for a label such as `review`. The checkpoints of an expired reply may be deleted, so a label must also
-    begin with a word, and with another one than the newest reply id that lacks `after-`."""
+async def _objection_to_label(name: str, history: History) -> str | None:
+    """For a name that no reply has now. A label such as `review` passes only if the whole history lacks it.
+
+    A thread that was deleted and begun again also has a whole history. Nothing records its earlier replies, so a
+    name that could be an id is rejected there too. The spelling never makes a name pass."""
+    possible_id = f"{name} may be the id of a reply that has expired or was deleted"
     if name.startswith(AFTER) or not (word := WORD.match(name)):
-        return True
+        return possible_id
+    lineage = Lineage(history.may_begin_late)
+    newest_id = None
     async with aclosing(history.newest_first()) as newest_first:
         async for saved in newest_first:
-            is_edit = saved.metadata.get("source") in EDITS
-            if not is_edit and not (reply := _writer(saved)).startswith(AFTER):
-                return reply.startswith(word[0]) or await history.has_reply(name)
-    return True
+            if _writer(saved) == name:
+                return f"the thread has left the pause of reply {name}"
+            if newest_id is None and not _is_edit(saved) and not _writer(saved).startswith(AFTER):
+                newest_id = _writer(saved)
+            lineage.add(saved)
+    if not lineage.is_whole:
+        return f"the thread was pruned, so {possible_id}"
+    return possible_id if newest_id is None or newest_id.startswith(word[0]) else None
+
+
+def _is_edit(saved: CheckpointTuple) -> bool:
+    return saved.metadata.get("source") in EDITS
 
 
 def _writer(saved: CheckpointTuple) -> str:

@@ -3,6 +3,7 @@
 The first attempt notes the checkpoint at which it begins as `base`, the keys of other messages that are not part of
 its answer as `known`, and a command's `progress` or that it `asks` a question."""
 
+import logging
 from collections.abc import Mapping
 from copy import copy
 from dataclasses import replace
@@ -19,6 +20,8 @@ from .._saver import nothing_to_resume
 from . import commands, decisions, messages
 from .guard import REPLY
 from .history import History
+
+_log = logging.getLogger("raftd.langgraph")
 
 
 class Attempt(NamedTuple):
@@ -46,13 +49,13 @@ def address(thread: str, checkpoint: str | None = None) -> RunnableConfig:
 
 
 class Inputs:
-    def __init__(self, run: Run, graph: Any, state: Any):
+    def __init__(self, run: Run, graph: Any, state: Any, durability: str | None):
         self._run = run
         self._graph = graph
         self._state = state
         self._thread: str = state.config["configurable"]["thread_id"]
         self._latest: str | None = state.config["configurable"].get("checkpoint_id")
-        self._history = History(graph, state)
+        self._history = History(graph, state, durability)
         self.undecided: set[str] = set()
         """See `Guard.undecided`."""
         self.unlisted: Pattern[str] | None = None
@@ -76,8 +79,10 @@ class Inputs:
         pending = [each for each in pending if not checkpoint or checkpoint == self._latest or each.reply == run.id]
         if _continues(input) and all(each.is_partial for each in pending):
             await run.deliver(run.id, [])
-            if checkpoint in (None, self._latest) and await decisions.is_outdated(run, self._history, newest):
+            is_latest = checkpoint in (None, self._latest)
+            if is_latest and (objection := await decisions.objection(run, self._history, newest)):
                 if not self._answers_by_id(input):
+                    self._report(objection)
                     return Attempt(None, None, messages.keys(messages.of_state(self._state)), has_work=False)
                 await self._keep_breakpoints()
             return await self._continuation(input, checkpoint)
@@ -111,6 +116,17 @@ class Inputs:
         if state is not self._state:
             return Attempt(rest, checkpoint, known)
         return Attempt(rest, None, known, rest is not None or self._has_work(answers or {}))
+
+    def _report(self, objection: str) -> None:
+        """It is no error, since anybody can click an old button."""
+        _log.warning(
+            "thread %s: the decision %s runs nothing: %s. To pass the current pause, call resume(%r), or start() a "
+            "reply without a question, and run its job.",
+            self._thread,
+            self._run.decides,
+            objection,
+            decisions.AFTER + self._run.id,
+        )
 
     def _answers_by_id(self, command: Any) -> bool:
         """Whether it names an interrupt that was pending at the first attempt."""
