@@ -29,6 +29,15 @@ FIXTURE_EDITS = {
             if (path, answer.status) == ("/v1/sessions", 404) and not call.accepts(answer):
                 raise refusal(call.request, answer, False)
 """,
+    # The saver and the store ask the transport for the token.
+    "from raftd import AsyncClient, Client, KeyValue\nfrom raftd._messages": """\
+from raftd import AsyncClient, Client, KeyValue
+from raftd._access import Access
+NOWHERE = SimpleNamespace(access=Access(None, None, uses_tls=False))
+from raftd._messages""",
+    "SimpleNamespace(call=self._call, pools=": "SimpleNamespace(call=self._call, cluster=NOWHERE, pools=",
+    "SimpleNamespace(call=send, pools=": "SimpleNamespace(call=send, cluster=NOWHERE, pools=",
+    "SimpleNamespace(call=call, cluster=nowhere)": "SimpleNamespace(call=call, cluster=NOWHERE)",
 }
 """Replacements that fit the fixtures of a release to the internals of the current client."""
 OPENAI_SDKS = {"0.6": "0.28.0", "0.7": "0.28.0", "0.8": "0.28.0"}

@@ -123,3 +123,25 @@ test("without the authority no node is trusted", async () => {
   await assert.rejects(new Client(urls[0], { timeout: 0.5 }).put("a", ""), { name: "Unavailable" });
   assert.throws(() => new Client(...urls, { authority: file }), /not its name/);
 });
+
+test("cached entries and ids need the rule for their log", async () => {
+  const own = tokens("create", "cached", "--write=sessions/*");
+  const other = tokens("create", "uncached", "--write=kv/*");
+  let token;
+  const client = new Client(...urls, { authority, token: () => token, timeout: 50 });
+  const store = new RaftdSessionStore(client);
+  const log = client.session("cached");
+  const key = { projectKey: "cached", sessionId: "chat" };
+  const text = "private ".repeat(4000);
+  const calls = [
+    () => store.append(key, [{ type: "user", uuid: "1", text }]),
+    () => store.load(key),
+    () => log.appendNew([{ id: "1", data: text }]),
+  ];
+  for (const call of calls) {
+    token = own;
+    await call();
+    token = other;
+    await assert.rejects(call(), Forbidden);
+  }
+});

@@ -6,6 +6,7 @@ import ssl
 from base64 import b64decode
 from collections.abc import Callable
 from contextlib import suppress
+from hashlib import sha256
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -49,6 +50,13 @@ class Access:
             where = f" in {os.fspath(self._token)!r}" if isinstance(self._token, os.PathLike) else ""
             raise ValueError(f"the token{where} {defect}: use it exactly as `raftctl token create` printed it")
         return {"Authorization": f"Bearer {token}"}
+
+    @property
+    def fingerprint(self) -> bytes:
+        """Changes with the token. It is part of the key of whatever is cached and depends on the token's rules."""
+        if self._token is None or isinstance(self._token, str):
+            return b""
+        return sha256(self.headers["Authorization"].encode()).digest()
 
     def _read(self, token: Token) -> str:
         if isinstance(token, str):

@@ -12,7 +12,10 @@ ENTRY_OVERHEAD_BYTES = 512
 
 
 class Cache(Generic[V]):
-    """Evicts what was put least recently. A value may be out of date, so its user must validate it."""
+    """Evicts what was put least recently. A value may be out of date, so its user must validate it.
+
+    The token may change between calls. Unless that validation needs the same rules as the value, the key must include
+    the token's fingerprint."""
 
     def __init__(self, capacity: int | None = None) -> None:
         self._capacity = capacity

@@ -7,11 +7,14 @@ from types import SimpleNamespace
 from urllib.parse import parse_qsl, unquote
 
 from raftd import AsyncClient, Client, KeyValue
+from raftd._access import Access
 from raftd._messages import Answer, value_members, value_of
 from raftd._refusals import refusal
 from raftd.langgraph._keys import LAYOUT_KEY
 
 from . import memory_logs
+
+NOWHERE = SimpleNamespace(access=Access(None, None, uses_tls=False))
 
 
 class Cut(Exception):
@@ -40,7 +43,7 @@ class MemoryClient(Client):
         self._page_size = page_size
         self._expiring = set()
         self._lock = RLock()
-        self._transport = SimpleNamespace(call=self._call, pools=SimpleNamespace(is_closed=False))
+        self._transport = SimpleNamespace(call=self._call, cluster=NOWHERE, pools=SimpleNamespace(is_closed=False))
 
     @property
     def size(self):
@@ -165,7 +168,7 @@ class FullClient(Client):
                 raise refusal(call.request, response, False)
             return call.read(response)
 
-        self._transport = SimpleNamespace(call=send, pools=memory._transport.pools)
+        self._transport = SimpleNamespace(call=send, cluster=NOWHERE, pools=memory._transport.pools)
 
 
 class DawdlingClient(AsyncClient):
@@ -177,8 +180,7 @@ class DawdlingClient(AsyncClient):
                 await asyncio.sleep(0)
             return memory._transport.call(call)
 
-        nowhere = SimpleNamespace(access=SimpleNamespace(certificates=None))
-        self._transport = SimpleNamespace(call=call, cluster=nowhere)
+        self._transport = SimpleNamespace(call=call, cluster=NOWHERE)
 
 
 def _json(document):

@@ -38,13 +38,15 @@ class RaftdArtifactService(BaseArtifactService):
     """Stores each version of an artifact in a heap. Give it the `prefix` of the session service.
 
     With `ttl`, a session's artifact is deleted once its last save is that many seconds old and raftd no longer has the
-    session. A save then starts `sweep` in the background, at most once an hour. `user:` artifacts never expire."""
+    session. A save then starts `sweep` in the background, at most once an hour for each token. `user:` artifacts never
+    expire."""
 
     def __init__(self, client: AsyncClient, *, prefix: str = "adk/", ttl: float | None = None):
         self._chats = Conversations(client, prefix, ttl, None)
         self._unconfirmed: Cache[dict[object, tuple[File, float]]] = Cache(1 << 20)
         """By artifact and contents: the uploads that may have been committed, and when that call failed."""
         self._swept_at: Cache[float] = Cache(1 << 20)
+        """By app and token, since a sweep sees only the artifacts that its token may read."""
         self._sweeps: set[asyncio.Task[None]] = set()
 
     async def save_artifact(
@@ -173,8 +175,9 @@ class RaftdArtifactService(BaseArtifactService):
                 if not self._chats.client._transport.pools.is_closed:
                     logging.getLogger("raftd").warning("deleting expired artifacts failed: %s", str(error))
 
-        if self._chats.ttl and time.monotonic() >= (self._swept_at.get(app_name) or -inf) + SWEEP_SECONDS:
-            self._swept_at.put(app_name, time.monotonic())
+        scope = app_name, self._chats.client._transport.cluster.access.fingerprint
+        if self._chats.ttl and time.monotonic() >= (self._swept_at.get(scope) or -inf) + SWEEP_SECONDS:
+            self._swept_at.put(scope, time.monotonic())
             self._sweeps.add(task := asyncio.create_task(sweep(), name=f"expiry of the artifacts of {app_name}"))
             task.add_done_callback(self._sweeps.discard)
 

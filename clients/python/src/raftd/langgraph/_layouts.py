@@ -8,15 +8,18 @@ from __future__ import annotations
 
 import logging
 import time
+import weakref
 from collections.abc import Callable
 from dataclasses import replace
 from math import inf
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from .. import Conflict, NotFound
 from .. import _keys as kv
 from .. import _sessions as sessions
+from .._access import Access
 from .._attempts import Wait
+from .._cache import Cache
 from .._messages import Answer, Call, Request
 from .._stages import Stage
 from . import _keys as keys
@@ -29,6 +32,7 @@ from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read
 T = TypeVar("T")
 
 POLICY_SECONDS = 60.0
+PROBES_BYTES = 4 * 1024 * 1024
 UPGRADE_WAITS = (0.05, 0.15, 0.3)
 """A new cluster enables its disk format just after its first election."""
 OLD_CLUSTER = "the cluster needs release 0.6 and disk format 8"
@@ -37,13 +41,26 @@ OLD_TOKEN = f"the token needs {rule('sessions')}"
 _log = logging.getLogger("raftd.langgraph")
 
 
+class Probe(NamedTuple):
+    """What kept a token from writing logs, if anything, and when."""
+
+    obstacle: str | None = None
+    taken_at: float = -inf
+
+    @property
+    def is_current(self) -> bool:
+        return time.monotonic() <= self.taken_at + POLICY_SECONDS
+
+
 class Policy:
     """Whether new threads are logs, as far as one client can tell. Responses are cached for a minute."""
 
-    def __init__(self) -> None:
+    def __init__(self, access: Access) -> None:
+        # A token function may refer to the client, which a policy must not keep alive.
+        self._access: Access = weakref.proxy(access)
         self._is_enabled = False
-        self._obstacle: str | None = None
-        self._enabled_at = self._probed_at = -inf
+        self._enabled_at = -inf
+        self._probes: Cache[Probe] = Cache(PROBES_BYTES)
         self._has_warned = False
 
     @property
@@ -51,15 +68,18 @@ class Policy:
         return self._enabled_at == -inf
 
     def expects_logs(self) -> Steps[bool]:
-        """False if the cluster has not switched, or this client is known to be unable to use logs."""
+        """False if the cluster has not switched, or the token is known to be unable to use logs."""
         if time.monotonic() > self._enabled_at + POLICY_SECONDS:
             self._is_enabled = yield from self._read_enabled()
             self._enabled_at = time.monotonic()
-        return self._is_enabled and not (self._obstacle and time.monotonic() <= self._probed_at + POLICY_SECONDS)
+        probe = self._last_probe
+        return self._is_enabled and not (probe.obstacle and probe.is_current)
 
     def obstacle(self) -> Steps[str | None]:
-        """What keeps this client from writing logs, if anything."""
-        if time.monotonic() > self._probed_at + POLICY_SECONDS:
+        """What keeps this client from writing logs with its present token, if anything."""
+        token = self._access.fingerprint
+        probe = self._probes.get(token) or Probe()
+        if not probe.is_current:
             for pause in (*UPGRADE_WAITS, None):
                 status = yield from _probe()
                 if status != 503 or pause is None:
@@ -68,12 +88,13 @@ class Policy:
             if status == INSUFFICIENT_STORAGE:
                 # A full disk must not fail a read. Writes fail in either layout.
                 return None
-            self._obstacle = None if status < 300 else OLD_TOKEN if status == 403 else OLD_CLUSTER
-            self._probed_at = time.monotonic()
-        return self._obstacle
+            probe = Probe(None if status < 300 else OLD_TOKEN if status == 403 else OLD_CLUSTER, time.monotonic())
+            self._probes.put(token, probe)
+        return probe.obstacle
 
     def reset(self) -> None:
-        self._enabled_at = self._probed_at = -inf
+        self._enabled_at = -inf
+        self._probes = Cache(PROBES_BYTES)
 
     def warn(self) -> None:
         if not self._has_warned:
@@ -81,8 +102,12 @@ class Policy:
             _log.warning(
                 "LangGraph checkpoints are stored in keys, which take memory and grow quadratically with a chat. "
                 "Once all workers are upgraded, call saver.migrate() to store them in session logs%s.",
-                f"; {self._obstacle}" if self._obstacle else "",
+                f"; {obstacle}" if (obstacle := self._last_probe.obstacle) else "",
             )
+
+    @property
+    def _last_probe(self) -> Probe:
+        return self._probes.get(self._access.fingerprint) or Probe()
 
     def _read_enabled(self) -> Steps[bool]:
         """By the layout key, or because the cluster has no checkpoints and may start on logs."""

@@ -89,8 +89,10 @@ class RaftdSaver(BaseCheckpointSaver[str]):
             )
         self._runner = Runner(client)
         self._lease = lease
+        access = self._runner.cluster.access
         self._threads = Threads(
-            Layouts(_POLICIES.setdefault(client, Policy()), creates_logs=layout == "auto"),
+            access,
+            Layouts(_POLICIES.setdefault(client, Policy(access)), creates_logs=layout == "auto"),
             Sizes(part_size),
             exclusive,
             lifetime=seconds("default_ttl", ttl.get("default_ttl")),

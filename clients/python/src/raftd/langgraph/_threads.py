@@ -17,6 +17,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from .. import Forbidden, InvalidRequest, Put, RaftdError
 from .. import _attachments as attachments
 from .. import _sessions as sessions
+from .._access import Access
 from .._messages import Answer, Call, Page
 from . import _keys as keys
 from ._exclusive import COMPLETED, Run, begin, note
@@ -56,6 +57,7 @@ _log = logging.getLogger("raftd.langgraph")
 class Threads:
     """The settings and caches of a saver. The serializer is an argument, since LangGraph replaces it in copies."""
 
+    access: Access
     layouts: Layouts
     sizes: Sizes
     is_exclusive: bool
@@ -66,8 +68,11 @@ class Threads:
     _recent: dict[Address, Summary] = field(default_factory=dict)
     _seen: set[Address] = field(default_factory=set)
     """Checkpoints that were stored or read. Task writes for any other one may have arrived before it."""
-    _values: ValueCache = field(default_factory=ValueCache)
+    _values: ValueCache = field(init=False)
     _has_checked_serde: bool = False
+
+    def __post_init__(self) -> None:
+        self._values = ValueCache(self.access)
 
     # Read
 
@@ -238,11 +243,14 @@ class Threads:
         run = Run.of(config) if self.is_exclusive else None
         common = self.is_exclusive, config.keys() >= COMPLETED, run
         with_tail = partial(self.layouts.with_tail, place.thread)
+        sender = lease, self.access.fingerprint
         return (
             KeysWriter(
                 place, serde, self.sizes.part, *common, until.time if until else None, self._recent, self._values
             ),
-            Writer(place, Codec(serde), self.sizes, *common, until, lease, self._queues, self.layouts.tails, with_tail),
+            Writer(
+                place, Codec(serde), self.sizes, *common, until, sender, self._queues, self.layouts.tails, with_tail
+            ),
         )
 
     def _note_seen(self, config: RunnableConfig) -> RunnableConfig:

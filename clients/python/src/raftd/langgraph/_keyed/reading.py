@@ -8,6 +8,7 @@ from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import KeyValue, NotFound
+from ..._access import Access
 from ..._cache import Cache
 from .. import _keys as keys
 from .._keys import Address
@@ -141,16 +142,20 @@ class ValueCache:
     """The shared value that a saver last wrote or read in each channel. A value's name is unique, and its bytes never
     change, so they are valid for any summary that has this name."""
 
-    def __init__(self) -> None:
+    def __init__(self, access: Access) -> None:
+        self._access = access
         self._cache: Cache[tuple[SharedValue, bytes]] = Cache()
 
     def get(self, place: Address, channel: str, value: SharedValue) -> bytes | None:
-        cached = self._cache.get((place.thread, place.namespace, channel))
+        cached = self._cache.get(self._key(place, channel))
         return cached[1] if cached and cached[0] == value else None
 
     def put(self, place: Address, channel: str, value: SharedValue, content: bytes) -> None:
         # The serializer passes a bytearray on as it is, and its owner may modify it.
-        self._cache.put((place.thread, place.namespace, channel), (value, bytes(content)), len(content))
+        self._cache.put(self._key(place, channel), (value, bytes(content)), len(content))
+
+    def _key(self, place: Address, channel: str) -> tuple[bytes, str, str, str]:
+        return self._access.fingerprint, place.thread, place.namespace, channel
 
 
 class Reader:
@@ -158,7 +163,7 @@ class Reader:
 
     def __init__(self, serde: SerializerProtocol, cache: ValueCache | None = None):
         self._serde = serde
-        self._cache = cache or ValueCache()
+        self._cache = cache
         self._last: dict[str, tuple[SharedValue, bytes]] = {}
         """What was read last of each channel."""
 
@@ -198,12 +203,14 @@ class Reader:
     def _value(self, summary: Summary, channel: str) -> Steps[Any]:
         value = summary.values[channel]
         if channel not in self._last or self._last[channel][0] != value:
-            if (content := self._cache.get(summary.address, channel, value)) is None:
+            content = self._cache.get(summary.address, channel, value) if self._cache else None
+            if content is None:
                 parts = []
                 for key in value.keys(summary.address.thread):
                     parts.append((yield from read_part(key)))
                 content = b"".join(parts)
-            self._cache.put(summary.address, channel, value, content)
+            if self._cache:
+                self._cache.put(summary.address, channel, value, content)
             self._last[channel] = value, content
         return self._serde.loads_typed((value.format, self._last[channel][1]))
 

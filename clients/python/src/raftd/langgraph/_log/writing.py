@@ -44,7 +44,8 @@ class Writer:
     """False for a direct call, which may copy a checkpoint without its parent."""
     run: Run | None
     expiry: Expiry | None
-    lease: Hashable
+    sender: Hashable
+    """The lease and the token. Only calls with the same ones may share a write."""
     queues: Queues
     tails: Tails
     with_tail: Callable[[Callable[[Tail], Steps[Errors]]], Steps[Errors]]
@@ -90,7 +91,7 @@ class Writer:
 
     @property
     def _key(self) -> Hashable:
-        return self.place.thread, self.lease, self.run
+        return self.place.thread, self.sender, self.run
 
     def _send(self, batch: Sequence[Submission]) -> Steps[Errors]:
         is_cached = True

@@ -9,6 +9,7 @@ from operator import attrgetter
 
 from ... import KeyValue
 from ... import _keys as kv
+from ..._access import Access
 from ..._cache import Cache
 from ..._messages import Answer, Call, Page
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to
@@ -52,20 +53,25 @@ class Listing:
 
 
 class Reader:
-    def __init__(self) -> None:
+    """Listings and files are cached for each token. An item is used only if the token's listing has it."""
+
+    def __init__(self, access: Access) -> None:
+        self._access = access
         self._listings: Cache[Listing] = Cache(LISTINGS_BYTES)
         self._items: Cache[StoredItem] = Cache(ITEMS_BYTES)
         self._files: Cache[bytes] = Cache(FILES_BYTES)
 
     def listing(self, prefix: str) -> Steps[Listing]:
         """Includes every write that was acknowledged before the call."""
-        known = self._listings.get(prefix)
+        token = self._access.fingerprint
+        known = self._listings.get((token, prefix))
         listing = (yield from self._updated(prefix, known)) if known else None
         listing = listing or (yield from self._scan(prefix))
         if listing is not known:
             listing.items.sort(key=lambda item: (item.rank, item.key))
             size = sum(HEADER_BYTES + 3 * len(item.key) + 40 * len(item.header.vector_sizes) for item in listing.items)
-            self._listings.put(prefix, listing, size)
+            if token == self._access.fingerprint:
+                self._listings.put((token, prefix), listing, size)
         return listing
 
     def read(self, listing: Listing, listed: Sequence[StoredItem]) -> Steps[list[StoredItem]]:
@@ -82,10 +88,11 @@ class Reader:
         """The item with the contents of its heap. Raises Overtaken if it was replaced or deleted."""
         if item.file is None:
             return item
-        rest = self._files.get(item.file) or (yield from item.file.load())
+        key = self._access.fingerprint, item.file
+        rest = self._files.get(key) or (yield from item.file.load())
         if rest is None:
             raise Overtaken
-        self._files.put(item.file, rest, len(rest))
+        self._files.put(key, rest, len(rest))
         return replace(item, body=item.body + rest, file=None)
 
     def _scan(self, prefix: str) -> Steps[Listing]:

@@ -50,9 +50,9 @@ class RaftdStore(BaseStore):
         seconds("default_ttl", ttl.get("default_ttl"))
         self._omits_expired = ttl.get("omit_expired", True)
         self._serde = serde or JsonPlusSerializer()
-        self._reader = Reader()
-        self._writer = Writer(part_size)
         self._runner = Runner(client)
+        self._reader = Reader(self._runner.cluster.access)
+        self._writer = Writer(part_size)
         self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
 
     def batch(self, ops: Iterable[Op]) -> list[Result]:
