@@ -9,10 +9,14 @@ import { INDEX, KEY_WRITES, TEXT } from "./arguments.js";
  * @property {boolean} [isWrite] It rejects the conditions that are not in `names`.
  * @property {boolean} [neverCreates] It does nothing to an absent target, so it honours `ifExists` without reading it.
  * @property {boolean} [changesNoData] A shared `lease` has nothing to guard.
+ * @property {boolean} [sharesConditions] It only warns of conditions, which may be meant for other calls.
  * @property {boolean} [isPart] It is part of a write, not an object that calls share, so it rejects `lease` too.
  * @property {string} [advice] What to use instead of a rejected condition. By default, its own conditions.
  * @property {string} [prefers] The name that counts if one object has the revisions of both a log and a key or heap.
  */
+
+/** The traits of a call that acquires or releases a lease. */
+export const LOCK = { isWrite: true, changesNoData: true, sharesConditions: true };
 
 /** @type {(...names: string[]) => Call} */
 const read = (...names) => ({ names: [...names, "signal"] });
@@ -22,6 +26,8 @@ const basicWrite = (...names) => ({ ...read(...names), isWrite: true });
 const write = (...names) => basicWrite(...names, "lease", "idempotencyKey");
 /** @type {(...names: string[]) => Call} */
 const swap = (...names) => ({ ...write(...names, "ifRevision"), prefers: "expectedRevision" });
+/** @type {(...names: string[]) => Call} */
+const lock = (...names) => ({ ...basicWrite(...names), ...LOCK });
 /** @type {(call: Call) => Call} */
 const ofExisting = (call) => ({ ...call, neverCreates: true });
 /** @type {(call: Call) => Call} */
@@ -40,7 +46,7 @@ export const CALLS = {
   "Client.transaction": { ...write("otherwise", "ttl", "endsWith"), advice: "use its conditions, or lease" },
   "Client.watch": read("fromRevision", "after"),
   "Client.feed": read("keys", "sessions", "session", "heaps", "fromRevision", "after", "expand"),
-  "Client.lease": { ...basicWrite("owner", "ttl", "value", "wait", "releaseOn"), changesNoData: true },
+  "Client.lease": lock("owner", "ttl", "value", "wait", "releaseOn"),
   "Client.holder": read("after", "wait"),
   "Client.holders": read(),
   "Client.sessions": read("order"),
@@ -88,8 +94,9 @@ export const CALLS = {
     names: ["prefix", "ttl", "foldSessionSummary", "lease"],
     types: { prefix: TEXT },
     isWrite: true,
+    sharesConditions: true,
   },
-  "RaftdSessionStore.exclusive": { ...basicWrite("wait", "leaseTtl", "owner", "releaseOn"), changesNoData: true },
+  "RaftdSessionStore.exclusive": lock("wait", "leaseTtl", "owner", "releaseOn"),
   "UserData.conversations": read("limit", "after"),
   "UserData.search": read("limit", "after", "match"),
   "UserData.setTitle": ofExisting(basicWrite("lease")),

@@ -1,6 +1,7 @@
 // A SessionStore for the Claude Agent SDK. The SDK's types are declared here, so the package does not depend on it.
 
 import { check, TEXT } from "./arguments.js";
+import { LOCK } from "./calls.js";
 import { Renewals } from "./claude-renewals.js";
 import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
 import { UserData } from "./claude-user.js";
@@ -246,7 +247,7 @@ takeNoOptions(RaftdSessionStore, ["load", "listSessions", "listSubkeys", "user",
 takeNoOptions(RaftdSessionStore, ["append"], { isWrite: true });
 takeNoOptions(RaftdSessionStore, ["delete"], { isWrite: true, neverCreates: true });
 takeNoOptions(ExclusiveSessionStore, ["append"], { isWrite: true });
-takeNoOptions(ExclusiveSessionStore, ["release"], { isWrite: true, neverCreates: true, changesNoData: true });
+takeNoOptions(ExclusiveSessionStore, ["release"], { ...LOCK, neverCreates: true });
 
 /** @param {string} prefix @param {SessionKey} key */
 function nameOf(prefix, { projectKey, sessionId, subpath }) {

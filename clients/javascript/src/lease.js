@@ -2,6 +2,7 @@
 
 import { check, JSON_SECONDS } from "./arguments.js";
 import { mayBlock } from "./blocking-http.js";
+import { LOCK } from "./calls.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { uniqueId } from "./runtime.js";
@@ -160,7 +161,7 @@ export class Lease {
 }
 
 takeNoOptions(Lease, ["check"]);
-takeNoOptions(Lease, ["release"], { isWrite: true, neverCreates: true, changesNoData: true });
+takeNoOptions(Lease, ["release"], { ...LOCK, neverCreates: true });
 
 /** @param {Transport} transport @param {string} name @param {Terms} terms */
 export async function acquire(transport, name, terms) {

@@ -76,7 +76,8 @@ export function reportUnread(subject, members, call) {
     !call.names.includes(name === "expectedRevision" ? "ifRevision" : name) && members[name] !== undefined &&
     !isRedundant(name, members[name], call)
   );
-  const condition = call.isWrite && unread.find((name) => isCondition(name, members[name], call));
+  const condition = call.isWrite && !call.sharesConditions &&
+    unread.find((name) => isCondition(name, members[name], call));
   if (condition) throw new TypeError(`${subject} does not take the option ${condition}: ${adviceFor(condition, call)}`);
   if (unread.includes("lease") && members.lease?.isHeld === false && !call.changesNoData) {
     throw new LeaseLost(`${subject}: the lease ${members.lease.name} is no longer held. Stop the work.`);

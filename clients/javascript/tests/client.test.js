@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
+import { RaftdSessionStore } from "raftd/claude-agent";
 import { serve, startCluster, take } from "./cluster.js";
 
 const { urls } = await startCluster();
@@ -265,6 +266,20 @@ test("shared options keep working, and each ignored name gets one warning", asyn
     "Session.writer ignores the option lease",
     "Client.lease ignores the option lease",
   ]);
+});
+
+test("a lock only warns of the conditions that are meant for the writes under it", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const shared = { dryRun: true, ifRevision: 1 };
+  await (await client.lease("dry", shared)).release(shared);
+  const store = new RaftdSessionStore(client, shared);
+  await (await store.exclusive({ projectKey: "dry", sessionId: "chat" }, shared)).release(shared);
+  assert.equal(
+    mock.calls.filter((call) => /ignores the option (dryRun|ifRevision)/.test(call.arguments[0])).length,
+    10,
+  );
+  await assert.rejects(client.delete("dry", { dryRun: true }), /no dry run/);
+  await assert.rejects(client.purge({ dryRun: true }), /no dry run/);
 });
 
 test("one object can have the revisions of a key and a log", async (t) => {

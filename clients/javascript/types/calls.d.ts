@@ -1,3 +1,8 @@
+export namespace LOCK {
+    const isWrite: boolean;
+    const changesNoData: boolean;
+    const sharesConditions: boolean;
+}
 export const CALLS: {
     "Client.get": Call;
     "Client.put": Call;
@@ -27,6 +32,10 @@ export const CALLS: {
          */
         changesNoData?: boolean | undefined;
         /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
+        /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
         isPart?: boolean | undefined;
@@ -37,37 +46,7 @@ export const CALLS: {
     };
     "Client.watch": Call;
     "Client.feed": Call;
-    "Client.lease": {
-        changesNoData: boolean;
-        /**
-         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
-         */
-        names: string[];
-        /**
-         * Those that differ from the option's usual type.
-         */
-        types?: Record<string, import("./arguments.js").Type> | undefined;
-        /**
-         * It rejects the conditions that are not in `names`.
-         */
-        isWrite?: boolean | undefined;
-        /**
-         * It does nothing to an absent target, so it honours `ifExists` without reading it.
-         */
-        neverCreates?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
-         * What to use instead of a rejected condition. By default, its own conditions.
-         */
-        advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
-    };
+    "Client.lease": Call;
     "Client.holder": Call;
     "Client.holders": Call;
     "Client.sessions": Call;
@@ -94,6 +73,10 @@ export const CALLS: {
          * It does nothing to an absent target, so it honours `ifExists` without reading it.
          */
         neverCreates?: boolean | undefined;
+        /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
         /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
@@ -131,6 +114,10 @@ export const CALLS: {
          */
         changesNoData?: boolean | undefined;
         /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
+        /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
         isPart?: boolean | undefined;
@@ -165,6 +152,10 @@ export const CALLS: {
          * A shared `lease` has nothing to guard.
          */
         changesNoData?: boolean | undefined;
+        /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
         /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
@@ -211,6 +202,10 @@ export const CALLS: {
          */
         changesNoData?: boolean | undefined;
         /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
+        /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
         isPart?: boolean | undefined;
@@ -250,6 +245,10 @@ export const CALLS: {
          */
         changesNoData?: boolean | undefined;
         /**
+         * It only warns of conditions, which may be meant for other calls.
+         */
+        sharesConditions?: boolean | undefined;
+        /**
          * It is part of a write, not an object that calls share, so it rejects `lease` too.
          */
         isPart?: boolean | undefined;
@@ -269,38 +268,9 @@ export const CALLS: {
             prefix: import("./arguments.js").Type;
         };
         isWrite: boolean;
+        sharesConditions: boolean;
     };
-    "RaftdSessionStore.exclusive": {
-        changesNoData: boolean;
-        /**
-         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
-         */
-        names: string[];
-        /**
-         * Those that differ from the option's usual type.
-         */
-        types?: Record<string, import("./arguments.js").Type> | undefined;
-        /**
-         * It rejects the conditions that are not in `names`.
-         */
-        isWrite?: boolean | undefined;
-        /**
-         * It does nothing to an absent target, so it honours `ifExists` without reading it.
-         */
-        neverCreates?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
-         * What to use instead of a rejected condition. By default, its own conditions.
-         */
-        advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
-    };
+    "RaftdSessionStore.exclusive": Call;
     "UserData.conversations": Call;
     "UserData.search": Call;
     "UserData.setTitle": Call;
@@ -327,6 +297,10 @@ export type Call = {
      * A shared `lease` has nothing to guard.
      */
     changesNoData?: boolean | undefined;
+    /**
+     * It only warns of conditions, which may be meant for other calls.
+     */
+    sharesConditions?: boolean | undefined;
     /**
      * It is part of a write, not an object that calls share, so it rejects `lease` too.
      */

@@ -18,6 +18,8 @@ INVISIBLE = {"Client.purge", "Session.renew", "Writer.flush", "Writer.write", "R
 """A snapshot does not show these writes, or only later."""
 UNFENCED = {"purge", "lease", "exclusive", "release"}
 """They change no data, and only warn of a `lease` in shared options."""
+LOCKS = UNFENCED - {"purge"}
+"""In JavaScript, they warn of every condition, which may be meant for the writes under the lock."""
 NODE_JS = pytest.mark.debian("nodejs")
 
 
@@ -72,12 +74,13 @@ class Trial:
 def violations(trial: Trial, names: dict[str, str]) -> Iterator[tuple[str, str]]:
     """`names` maps each spelling to its condition. Yields a spelling and what is wrong with it."""
     outcomes = {}
+    is_lock = isinstance(trial.caller, JavaScriptCaller) and trial.method.split(".")[1] in LOCKS
     for name, condition in names.items():
         assert condition in trial.values, f"the reference names {condition}: add it to data.py"
         outcomes[name], wrote = trial.call({name: trial.values[condition][0]})
         if (outcomes[name], wrote) not in [("done", True), ("rejected", False)]:
             yield name, f"true, but the outcome is {outcomes[name]}, and wrote is {wrote}"
-        if name == "lease" and trial.method.split(".")[1] in UNFENCED:
+        if is_lock or (name == "lease" and trial.method.split(".")[1] in UNFENCED):
             continue
         for value in trial.values[condition][1:]:
             outcome, wrote = trial.call({name: value})
@@ -88,7 +91,7 @@ def violations(trial: Trial, names: dict[str, str]) -> Iterator[tuple[str, str]]
     absent = Trial(trial.caller, trial.observer, trial.method, exists=False)
     for name in trial.caller.spellings("if_exists"):
         # An object such as a writer has created its target.
-        if not absent.before and absent.call({name: True})[1]:
+        if not (is_lock or absent.before) and absent.call({name: True})[1]:
             yield name, "is ignored"
 
 
