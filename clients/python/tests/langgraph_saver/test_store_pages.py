@@ -9,6 +9,7 @@ from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 from raftd.langgraph._store import entries
+from servers import Response, forward, serving
 
 COUNT, PAGE = 400, 20
 
@@ -59,6 +60,22 @@ def test_a_write_next_to_the_read_of_a_page_is_seen(node, client, folder, monkey
         patch.setattr(client._transport, "send", send_and_write)
         assert "new" not in [item.key for item in store.search(folder)]
     assert store.search(folder)[0].key == "new"
+
+
+@pytest.mark.parametrize("status", [302, 403, 404, 405, 501, 502])
+def test_a_search_works_through_a_proxy_that_allows_only_reads_of_keys(node, client, status):
+    def respond(request):
+        if request.method == "GET" and request.path.startswith("/v1/kv"):
+            return forward(request, node.url)
+        return Response(status if request.method == "POST" else 404)
+
+    namespace = (uuid4().hex,)
+    RaftdStore(client).batch(PutOp(namespace, str(number), {"round": 0}) for number in range(30))
+    with serving(respond) as proxy, Client(proxy, timeout=50) as proxied:
+        store = RaftdStore(proxied)
+        for round in range(3):
+            RaftdStore(client).batch(PutOp(namespace, str(number), {"round": round + 1}) for number in range(8))
+            assert len(store.search(namespace, filter={"round": round + 1})) == 8
 
 
 @pytest.mark.parametrize("has_pydantic", [True, False])

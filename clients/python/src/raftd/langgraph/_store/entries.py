@@ -55,7 +55,12 @@ def read_entries(keys: Sequence[str], note: Callable[[int], None] = lambda _: No
         # With an idempotency key, every node would keep the response.
         call = Call(request, read_results, accepts=lambda response: response.status >= 400, needs_key=False)
         entries = yield from answer_to(call)
-    for key in keys[len(entries) :]:
+    return entries + (yield from read_singly(keys[len(entries) :]))
+
+
+def read_singly(keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+    entries = []
+    for key in keys:
         entries.append((yield from read(key)))
     return entries
 

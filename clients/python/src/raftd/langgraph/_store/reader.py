@@ -2,18 +2,19 @@
 
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import inf
 from operator import attrgetter
 
-from ... import KeyValue
+from ... import KeyValue, WrongAddress
 from ... import _keys as kv
 from ..._access import Access
 from ..._cache import Cache
 from ..._messages import Answer, Call, Page
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Steps, answer_to
-from .entries import entries_of, read_entries, scan_pages
+from .entries import entries_of, read_entries, read_singly, scan_pages
 from .items import StoredItem
 
 Revisions = Page[tuple[str, int]]
@@ -57,6 +58,8 @@ class Reader:
 
     def __init__(self, access: Access) -> None:
         self._access = access
+        self._has_transactions = True
+        """False behind a proxy that passes only the reads of keys."""
         self._listings: Cache[Listing] = Cache(LISTINGS_BYTES)
         self._items: Cache[StoredItem] = Cache(ITEMS_BYTES)
         self._files: Cache[bytes] = Cache(FILES_BYTES)
@@ -80,7 +83,7 @@ class Reader:
         for each in listed:
             if (cached := self._items.get(each.key)) and cached.revision == each.revision:
                 found[each.key] = cached
-        entries = yield from read_entries([each.key for each in listed if each.key not in found], listing.note_read)
+        entries = yield from self._entries(listing, [each.key for each in listed if each.key not in found])
         found |= {entry.key: self._cached(entry) for entry in entries if entry}
         return [found[each.key] for each in listed if each.key in found]
 
@@ -136,9 +139,17 @@ class Reader:
         changed = sorted(revisions.keys() - {item.key for item in items})
         listing = Listing(revision, items, pages)
         for start in range(0, len(changed), LARGEST_TRANSACTION):
-            entries = yield from read_entries(changed[start : start + LARGEST_TRANSACTION], listing.note_read)
+            entries = yield from self._entries(listing, changed[start : start + LARGEST_TRANSACTION])
             listing.items += [self._listed(entry) for entry in entries if entry]
         return listing
+
+    def _entries(self, listing: Listing, keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+        if self._has_transactions:
+            with suppress(WrongAddress):
+                return (yield from read_entries(keys, listing.note_read))
+        entries = yield from read_singly(keys)
+        self._has_transactions = False
+        return entries
 
     def _listed(self, entry: KeyValue) -> StoredItem:
         item = self._cached(entry)
