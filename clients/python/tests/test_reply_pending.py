@@ -252,6 +252,19 @@ async def test_any_delivered_question_withdraws_a_decision(url, monkeypatch, sou
             assert await chat.replies.resume("call") is None
 
 
+@asynchronous
+async def test_a_question_whose_job_is_queued_withdraws_a_decision(url, monkeypatch):
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    async with AsyncClient(url) as client:
+        chat = Chat(client)
+        await chat.reply("a").start()
+        assert await chat.replies.resume("call") is None
+        await chat.reply("a").stop()
+        await chat.replies.resume("queued")
+        with pytest.raises(Conflict, match="reply queued is still open"):
+            await chat.replies.resume("call", wait=0)
+
+
 @pytest.mark.parametrize("open_reply", ["decides", "has paused", "unknown"])
 @asynchronous
 async def test_a_decision_waits_for_an_open_reply_or_raises(url, monkeypatch, open_reply):

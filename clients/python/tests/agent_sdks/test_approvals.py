@@ -266,6 +266,18 @@ def test_a_pending_call_is_not_reported_as_decided_during_another_reply(node, mo
     with_node(node, test)
 
 
+def test_resume_does_not_take_a_queued_decision_for_a_question(node, monkeypatch):
+    async def test(client):
+        shop = Shop(client)
+        await shop.complete("ask")
+        await decide(shop.session, {"c1": True})
+        with pytest.raises(Conflict, match="is still open"):
+            await shop.replies.resume("c0", wait=0.01)
+
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    with_node(node, test)
+
+
 def test_a_question_that_the_job_gets_withdraws_a_decision(node, monkeypatch):
     async def test(client):
         shop = Shop(client)

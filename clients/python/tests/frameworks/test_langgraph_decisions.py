@@ -305,6 +305,32 @@ async def test_a_stored_answer_precedes_the_interrupt(node, show_result, own, te
         assert (parts, pause["type"]) == (texts, "interrupt")
 
 
+@pytest.mark.ci
+@in_loop
+async def test_the_interrupt_does_not_wait_for_the_end_of_the_job(node):
+    nodes = {"answer": lambda _: {"messages": [("assistant", "Hi")]}, "wait": lambda _: interrupt("Next?")}
+    async with shop_at(node, "root", {}, []) as shop:
+        await shop.replies.reply("r").start(append=["5"])
+        with pytest.raises(ConnectionError):
+            async with shop.replies.reply("r", lease_ttl=LONG) as reply:
+                await stream_reply(reply, chain(**nodes).compile(shop.graph.checkpointer), None, shop.config)
+                await anext(each async for each in reply.events(duration=LONG) if '"interrupt"' in each)
+                raise ConnectionError
+        assert [each["type"] for each in (await shown(reply))[0]] == ["interrupt"]
+
+
+@in_loop
+async def test_a_regeneration_withdraws_a_click(node, monkeypatch):
+    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    async with shop_at(node, "root", {}, ["5", "5"]) as shop:
+        await shop.ask("5")
+        [question] = [each async for each in shop.graph.aget_state_history(shop.config, filter={"source": "input"})]
+        await shop.replies.reply("again").start()
+        async with shop.replies.reply("again", lease_ttl=LONG) as reply:
+            await stream_reply(reply, shop.graph, None, question.config)
+            assert await shop.replies.resume("after-5") is None
+
+
 @in_loop
 async def test_the_application_may_edit_the_state_or_start_the_reply_itself(node):
     async with shop_at(node, "root", BEFORE, ["4", "7"]) as shop:

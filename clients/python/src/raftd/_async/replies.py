@@ -11,7 +11,8 @@ from .._errors import Conflict, SessionChanged
 from .._operations.log import Log
 from .._operations.reply_log import ReplyLog, current_id
 from .._operations.steps import Retries
-from .._pending import Framework, Pending, has_question
+from .._pending import DECISIONS, Framework, Pending, has_question
+from .._session_views import SessionContents
 from .._session_writes import Write
 from .._transactions import Delete, Put
 from .reply import AsyncReply
@@ -71,7 +72,7 @@ class AsyncReplies:
             if status == "complete":
                 return None
             if (current := replies.pointer_of(seen.state)) and current != reply.id:
-                if not await self._wait_for(current, id, has_question(seen), deadline):
+                if not await self._wait_for(current, id, seen, deadline):
                     return None
                 retries.reset()
             elif has_question(seen):
@@ -92,7 +93,7 @@ class AsyncReplies:
         """Deletes the logs of all replies, pending messages and a paused run. A running job raises ReplyEnded."""
         await self._transport.run(Log(self._transport.cluster, self._conversation).delete_attached())
 
-    async def _wait_for(self, current: str, decided: str, is_question_pending: bool, deadline: float) -> bool:
+    async def _wait_for(self, current: str, decided: str, seen: SessionContents, deadline: float) -> bool:
         """Waits for the end of the open reply. Returns False if that answers a newer question."""
         clock = self._transport.cluster.clock
         # The second round is for the rerun of a job, which shows its pause only after a while.
@@ -100,11 +101,13 @@ class AsyncReplies:
             log = await self._transport.run(self.reply(current)._log.log.read())
             has_paused = any(replies.is_pause(entry.data, decided) for entry in log.entries)
             is_same_run = has_paused or "decides" in log.state
-            if is_question_pending and not is_same_run:
+            if has_question(seen) and not is_same_run:
                 return False
             if await self._ends_within(current, min(inf if is_same_run else limit, deadline - clock())):
                 return True
-        if "asks" in log.state | log.state.get("notes", {}) and not is_same_run:
+        # A reply from `start` counts as a question until its run begins, and then the adapter notes if it is one.
+        is_queued = "mark" not in log.state and seen.state.get(DECISIONS, {}).get("reply") != current
+        if (is_queued or "asks" in log.state | log.state.get("notes", {})) and not is_same_run:
             return False
         raise self._busy(current)
 

@@ -43,7 +43,9 @@ class Run:
         self._if_empty: list[Item] = []
         """The output if the job ends without text."""
         self._pauses: Sequence[Activity] = ()
-        """Those that wait for the end of the job, since they follow its text."""
+        """Those that must follow the text with which the job ends."""
+        self._first_pause = 0
+        """The index of its entry."""
         self._pending: list[Pending] = []
         self._is_delivering = False
         self._has_asked = "asks" in state
@@ -149,14 +151,23 @@ class Run:
             await self.reconcile(items)
             if pauses and not await self._has_text():
                 self._pauses = pauses
-                return
+                self._first_pause = self.writer.next_index
         await self.reconcile([*items, *(result if self.show_result == "always" else ()), *pauses])
 
     async def before_completion(self) -> None:
         if self._if_empty and not await self._has_text():
-            await self.reconcile(self._if_empty)
-        for each in self._pauses:
-            await self.add(each)
+            if self._pauses:
+                # Readers have the pauses already, and the result precedes them.
+                self._output.reconcile([])
+            await self.reconcile([*self._if_empty, *self._pauses])
+        elif self._pauses:
+            await self._move_pauses_to_end()
+
+    async def _move_pauses_to_end(self) -> None:
+        entries = [each for each in await self._stored() if each.index >= self._first_pause]
+        await self.writer.truncate(self._first_pause)
+        for each in sorted(entries, key=lambda each: each.index in self._written):
+            await self.writer.write(each.data)
 
     async def _has_text(self) -> bool:
         return bool(text_of(await self._stored()).strip())

@@ -77,6 +77,8 @@ async def stream_reply(
                 del options["invocation_id"]  # ADK would ignore the question.
             preamble, input = _input.arrange(run.id, pending, input, session.events, runner.agent.name)
             id = _input.input_id(pending)
+            if not _has_responses(input):
+                await run.note_question()
             await run.remember(input=id, state=snapshot_of(session.state))
             await run.deliver(id, pending)
             recorder.expect_input(preamble, id, run.confirm_delivery)
@@ -101,8 +103,11 @@ async def stream_reply(
 
 def _resumes(invocation_id: str | None, input: Content | None, session: Session) -> bool:
     """Whether the caller continues a stored invocation, for which ADK stores no input."""
-    has_responses = input is not None and any(part.function_response for part in input.parts or [])
-    return not has_responses and any(event.invocation_id == invocation_id for event in session.events)
+    return not _has_responses(input) and any(event.invocation_id == invocation_id for event in session.events)
+
+
+def _has_responses(input: Content | None) -> bool:
+    return input is not None and any(part.function_response for part in input.parts or [])
 
 
 async def _stored_turn(run: Run, log: Conversation, end: int) -> list[Event]:

@@ -94,6 +94,8 @@ class Inputs:
         run, state = self._run, self._state
         if checkpoint not in (None, self._latest):
             state = await self._graph.aget_state(address(self._thread, checkpoint), subgraphs=True)
+            if command is None:
+                await run.note_question()
         if command and command.resume is not None and state.created_at is None:
             raise nothing_to_resume(self._thread)
         now = command and await commands.progress_of(self._graph, state)
