@@ -130,7 +130,7 @@ class Lease(Claim):
     def _conditional(self, call: Call[T], header: str) -> Iterator[Call[T]]:
         self.check()
         try:
-            yield _with_header(call, header, self.claim)
+            yield with_header(call, header, self.claim)
         except LeaseLost as error:
             self._lose(error)
             raise
@@ -180,7 +180,8 @@ def _handed_over(name: str, token: int, ttl: float) -> Lease:
     return lease
 
 
-def _with_header(call: Call[T], header: str, claim: str) -> Call[T]:
+def with_header(call: Call[T], header: str, claim: str) -> Call[T]:
+    """The call with a claim in the header If-Lease or End-Lease."""
     return replace(call, request=call.request.with_headers({**call.request.headers, header: claim}))
 
 
@@ -200,7 +201,7 @@ class _Text(Claim):
 
     @contextmanager
     def _condition(self, call: Call[T]) -> Iterator[Call[T]]:
-        yield _with_header(call, "If-Lease", self._claim)
+        yield with_header(call, "If-Lease", self._claim)
 
 
 def claim_of(lease: Claim | str | None) -> Claim | None:

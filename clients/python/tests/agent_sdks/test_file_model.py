@@ -5,13 +5,20 @@ Results and the stored state must be those of some order of the operations, and 
 import asyncio
 from collections import Counter
 from contextlib import suppress
+from contextvars import Context
 from functools import partial
 from itertools import count, product
+from math import inf
+from uuid import uuid4
 
 import pytest
-from raftd import AsyncClient, Conflict, RaftdError, Unavailable
+from raftd import AsyncClient, Conflict, LeaseLost, RaftdError, ReplyEnded, Unavailable
+from raftd._conversations.run import framework_run
+from raftd._leases import release
 from raftd._messages import Answer
 from raftd._refusals import refusal
+from raftd.langgraph import thread_replies
+from replies import LONG
 
 from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, USERS, contents, heaps, upload_keys
@@ -25,6 +32,44 @@ class Killed(BaseException):
 
 
 ERRORS = {"kill": Killed, "outage": Unavailable, "full": RaftdError, "expiry": Conflict}
+STALE = ["stop", "stall"]
+ENDINGS = [*STALE, "finish"]
+"""Faults that end the run in which the operation has begun. The next run then does the rival operation."""
+
+
+class AgentRun:
+    """A reply's run with one tool, which outlives it like a blocking one."""
+
+    def __init__(self, client):
+        self.client = client
+        self.reply = thread_replies(client, "thread").reply(uuid4().hex, lease_ttl=LONG)
+        self.may_finish = asyncio.Event()
+
+    async def call(self, tool):
+        async def job():
+            with suppress(ReplyEnded, LeaseLost):
+                lock = self.client.lease("run", ttl=LONG)
+                async with self.reply, lock as self.lease, framework_run(self.reply, self.lease, 0):
+                    started.set_result(asyncio.create_task(tool()))
+                    await self.may_finish.wait()
+
+        started = asyncio.Future()
+        await self.reply.start()
+        self.job = asyncio.create_task(job())
+        try:
+            return await (await started)
+        finally:
+            await self.end("finish")
+
+    async def end(self, ending):
+        if ending == "stop":
+            await self.reply.stop()
+        elif ending == "stall":
+            # The lease expires, and its holder has not noticed yet.
+            await self.client._transport.call(release(self.lease.name, self.lease.token, inf))
+        else:
+            self.may_finish.set()
+            await self.job
 
 
 class Model:
@@ -50,7 +95,7 @@ class Model:
     async def random_step(self):
         place = {"user": self.random.choice(USERS), "name": self.random.choice(NAMES)}
         operation, rival = self.operation(**place), self.operation(**place)
-        faults = ["kill", "outage", "full", "race", "race", "sweep", "expiry"] * 5
+        faults = ["kill", "outage", "full", "race", "race", "sweep", "expiry", *ENDINGS] * 5
         fault = self.random.choice(faults + ["leader"] * (len(self.cluster.nodes) > 1))
         await self.step(operation, rival, fault, self.random.randrange(self.random.choice([3, 10])))
 
@@ -60,17 +105,24 @@ class Model:
         send = self.faulty._transport.call
         self.faulty._transport.call = self.with_fault(send, fault, position, rival, rivals)
         result = FAILED
-        with suppress(ERRORS.get(fault, ())):
-            result = await operation(self.worker)
+        self.run = AgentRun(self.client)
+        self.successors_state = None
+        with suppress(LeaseLost if fault in STALE else ERRORS.get(fault, ())):
+            tool = partial(operation, self.worker)
+            result = await (self.run.call(tool) if fault in ENDINGS else tool())
         self.faulty._transport.call = send
         if result is FAILED and fault == "kill":
             self.worker = self.subject.open(self.faulty)
             orders = [[], [(operation, FAILED)]]
+        elif result is FAILED and fault in STALE:
+            orders = [rivals]
         else:
             # A failure and its retry count as one operation.
             done = (operation, await operation(self.worker) if result is FAILED else result)
             orders = [[done, *rivals], [*rivals, done]]
         state = await self.check_orders(orders, fault)
+        if fault in STALE and rivals:
+            assert state == self.successors_state, f"after a {fault}, the run has changed its successor's files"
         if fault in ("kill", "outage"):
             await self.expire_uploads()
             await self.subject.save(self.other, "eve", "next", LARGE)
@@ -89,6 +141,10 @@ class Model:
                 match fault:
                     case "race":
                         rivals.append((rival, await rival(self.other)))
+                    case "stop" | "stall" | "finish":
+                        await self.run.end(fault)
+                        rivals.append((rival, await asyncio.create_task(rival(self.other), context=Context())))
+                        self.successors_state = await self.subject.state(self.other)
                     case "sweep":
                         await self.subject.sweep(self.other)
                     case "expiry":
@@ -154,6 +210,7 @@ async def test_each_fault_at_each_request(kind, started_cluster, random):
     save, load, delete = (partial(each, user="ada", name="a") for each in (subject.save, subject.load, subject.delete))
     first, second, third = (partial(save, data=random.randbytes(len(LARGE))) for _ in range(3))
     faults = [*((None, fault) for fault in [*ERRORS, "sweep"]), (third, "race"), (delete, "race")]
+    faults += [(third, ending) for ending in ENDINGS]
     async with AsyncClient(url, timeout=50) as faulty, AsyncClient(url, timeout=50) as client:
         model = Model(subject, random, cluster, faulty, client)
         for operation, (rival, fault) in product([second, load, delete], faults):

@@ -8,6 +8,7 @@ from typing import Any, Literal, get_args
 
 from .._async.reply import AsyncReply
 from .._lease import Lease
+from .._operations.fence import fencing
 from .._operations.log import Log
 from .._pending import DELIVERY, Pending, unstored_text
 from .._pieces import RUN
@@ -210,7 +211,8 @@ class Run:
 async def framework_run(
     reply: AsyncReply, lease: Lease | None, position: Any, show_result: ShowResult = "if_empty"
 ) -> AsyncIterator[Run]:
-    """Makes a stop release the lease. `position` is a JSON value that says where the conversation ends."""
+    """Makes a stop release the lease, and the run's files depend on it. `position` is a JSON value that says where the
+    conversation ends."""
     if show_result not in get_args(ShowResult):
         raise ValueError(f'show_result must be "if_empty", "always" or "never", not {show_result!r}')
     if any(each.has_finished for each in reply._runs):
@@ -223,6 +225,7 @@ async def framework_run(
     if lease is not None:
         reply._fenced.append((lease.name, lease.token))
     await run.writer._set({"mark": run.start, "leases": list(reply._fenced)})
-    yield run
-    await run.confirm_delivery()
+    with fencing(lease, reply._transport.cluster):
+        yield run
+        await run.confirm_delivery()
     run.has_finished = True

@@ -11,9 +11,10 @@ A heap is garbage once its upload is closed and no record names it."""
 import json
 import logging
 import re
-from collections.abc import Container, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from hashlib import sha256
 from io import BytesIO
 from secrets import token_hex
@@ -21,14 +22,17 @@ from typing import Any, TypeVar
 
 from .. import _contents as contents
 from .. import _keys as kv
+from .._cluster import Cluster
 from .._errors import Conflict, Forbidden, NotFound, RaftdError, Unavailable, WrongAddress
 from .._files import Source
 from .._keys import KeyValue
 from .._messages import Call, Page
-from .._transactions import Condition, Delete, Exists, Get, Operation, Put, transaction
+from .._transactions import Condition, Delete, Exists, Get, Operation, Put, TransactionResult, transaction
+from .fence import Fence
 from .steps import answer_to, read_pages, unless
 
 T = TypeVar("T")
+U = TypeVar("U")
 Calls = Generator[Call[Any], Any, T]
 
 FILE_MEMBER = "stored in a heap: upgrade the raftd client to 0.10"
@@ -92,9 +96,15 @@ class Files:
 
     records: str
     uploads: str
+    fence: Fence | None = None
+    """Uploads and commits depend on it. Garbage is freed without it."""
 
     def within(self, prefix: str) -> "Files":
-        return Files(self.records + prefix, self.uploads + prefix)
+        return Files(self.records + prefix, self.uploads + prefix, self.fence)
+
+    def in_run(self, cluster: Cluster) -> "Files":
+        """These files, with the fence of the calling run."""
+        return replace(self, fence=Fence.of(cluster))
 
     def upload(self, key: str, source: Source, *flags: Put) -> Calls[File]:
         """Stores the flags, and then a heap for `commit`. First it frees what killed writers have left."""
@@ -104,9 +114,9 @@ class Files:
         file = File(key)
         marker = self._marker(file.heap)
         ttl = min(UPLOAD_SECONDS + len(source) // UPLOAD_BYTES_PER_SECOND, MAX_TTL_SECONDS)
-        yield transaction([], [Put(marker + OPEN, b"")], [], kv.lifetime(ttl, None))
+        yield from self._write(transaction([], [Put(marker + OPEN, b"")], [], kv.lifetime(ttl, None)), answer_to)
         try:
-            yield transaction([], [Put(marker, b""), *flags], [])
+            yield from self._write(transaction([], [Put(marker, b""), *flags], []), answer_to)
             yield contents.write(file.heap, source, None, None)
         except RaftdError as error:
             yield from self.abort(file, error)
@@ -120,7 +130,8 @@ class Files:
         added: File | None = None,
         removed: Sequence[File] = (),
     ) -> Calls[bool]:
-        """Changes records if the conditions hold, and then frees the removed files. Raises UploadClosed."""
+        """Changes records if the conditions hold, and then frees the removed files. Raises UploadClosed, and
+        LeaseLost."""
         if removed and not added:
             yield from _check_access(removed[0].key)
         otherwise = []
@@ -129,12 +140,12 @@ class Files:
             conditions = [*conditions, Exists(marker + OPEN)]
             operations = [*operations, Delete(marker + OPEN), Delete(marker)]
             otherwise = [Get(marker + OPEN)]
-        result = None
+        result: TransactionResult | None = None
         if markers := [Put(self._marker(file.heap), b"") for file in removed]:
             # A full cluster, or a value at the size limit, leaves no space for them. Then only `sweep` sees a failure.
             marking = transaction(conditions, [*operations, *markers], otherwise)
-            result = yield from unless(lambda response: response.status in (413, 507), marking)
-        result = result or (yield from answer_to(transaction(conditions, operations, otherwise)))
+            result = yield from self._write(marking, partial(unless, lambda response: response.status in (413, 507)))
+        result = result or (yield from self._write(transaction(conditions, operations, otherwise), answer_to))
         if result.succeeded:
             with deferring_cleanup():
                 for file in removed:
@@ -180,6 +191,9 @@ class Files:
         for prefix in (self.uploads, self.records):
             yield from read_pages(kv.delete_prefix(prefix), lambda _: None)
         yield from self.sweep(self.records)
+
+    def _write(self, call: Call[T], send: Callable[[Call[T]], Calls[U]]) -> Calls[U]:
+        return self.fence.write(call, send) if self.fence else send(call)
 
     def _upload_keys(self, prefix: str) -> Calls[set[str]]:
         """The first page of those that belong to the records with this prefix."""

@@ -39,7 +39,9 @@ class RaftdArtifactService(BaseArtifactService):
 
     With `ttl`, a session's artifact is deleted once its last save is that many seconds old and raftd no longer has the
     session. A save then starts `sweep` in the background, at most once an hour for each token. `user:` artifacts never
-    expire."""
+    expire.
+
+    Within `stream_reply`, a save or deletion raises LeaseLost if the run has lost its lease without finishing."""
 
     def __init__(self, client: AsyncClient, *, prefix: str = "adk/", ttl: float | None = None):
         self._chats = Conversations(client, prefix, ttl, None)
@@ -186,7 +188,7 @@ class RaftdArtifactService(BaseArtifactService):
             session_id = None
             filename = USER_PREFIX + filename.removeprefix(USER_PREFIX)
         artifact = self._scope(app_name, user_id, session_id) + escaped(filename)
-        return Versions(_state.artifacts(self._chats, app_name), artifact)
+        return Versions(_state.artifacts(self._chats, app_name).in_run(self._chats.client._transport.cluster), artifact)
 
     def _scope(self, app_name: str, user_id: str, session_id: str | None) -> str:
         validate_path_segment(app_name, "app_name")

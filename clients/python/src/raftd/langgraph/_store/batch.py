@@ -11,6 +11,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op, PutOp, Result, SearchItem, SearchOp
 
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
+from ..._operations.files import Files
 from .._capacity import refresh_unless_full
 from .._steps import LARGEST_TRANSACTION, Change, Steps, attempt, batches, read, read_revisions, repeated, scan
 from .._sweeper import seconds
@@ -31,6 +32,7 @@ class Batch:
     omits_expired: bool
     reader: Reader
     writer: Writer
+    files: Files
     now: float = 0.0
     _documents: dict[str, list[float]] = field(default_factory=dict)
     _queries: dict[str, list[float]] = field(default_factory=dict)
@@ -67,7 +69,7 @@ class Batch:
                 case _:
                     raise ValueError(f"{type(operation).__name__} is not a GetOp, SearchOp, ListNamespacesOp or PutOp")
         items = {key: self._item(key, put, position) for position, (key, put) in enumerate(self._puts.items())}
-        yield from self.writer.write(items, self._visible)
+        yield from self.writer.write(self.files, items, self._visible)
         return results
 
     # Read

@@ -14,6 +14,7 @@ from .._runner import Runner
 from .._steps import PART_SIZE
 from .._sweeper import Sweeper, seconds
 from .batch import Batch, sweep
+from .items import FILES
 from .reader import Reader
 from .writer import Writer
 
@@ -30,7 +31,9 @@ class RaftdStore(BaseStore):
     `sweep_interval_minutes`.
 
     An item above the nodes' `--max-value-size` is stored in a heap. `part_size` is the number of bytes that a batch
-    writes at a time, at most that limit."""
+    writes at a time, at most that limit.
+
+    Within `stream_reply`, a put or deletion raises LeaseLost if the run has lost its lease without finishing."""
 
     supports_ttl = True
 
@@ -80,4 +83,7 @@ class RaftdStore(BaseStore):
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
         self._sweeper.start()
-        return Batch(list(operations), self._serde, self.index_config, self._omits_expired, self._reader, self._writer)
+        files = FILES.in_run(self._runner.cluster)
+        return Batch(
+            list(operations), self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files
+        )

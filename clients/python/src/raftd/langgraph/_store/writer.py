@@ -7,11 +7,11 @@ from io import BytesIO
 from ... import Conflict, Delete, Exists, InvalidRequest, KeyValue, Missing, Put, RaftdError, RevisionIs
 from ..._errors import Forbidden, Unauthorized, WrongAddress
 from ..._files import Source
-from ..._operations.files import File, deferring_cleanup
+from ..._operations.files import File, Files, deferring_cleanup
 from .._keys import LONGEST_KEY
 from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
 from .entries import read_entries
-from .items import FILES, StoredItem
+from .items import StoredItem
 
 LARGEST_VALUE = 32 * 1024 * 1024
 """The most that --max-value-size can allow."""
@@ -51,18 +51,18 @@ class Writer:
         """An item of this size is not offered as a value."""
         self._rejection_code = "too_large"
 
-    def write(self, items: Items, visible: Visible) -> Steps[None]:
+    def write(self, files: Files, items: Items, visible: Visible) -> Steps[None]:
         """Removes from `items` what is done."""
         busy = Conflict("these items are being created and deleted concurrently, so some were not stored: retry")
         try:
-            yield from repeated(lambda: self._attempt(items, visible), busy)
+            yield from repeated(lambda: self._attempt(files, items, visible), busy)
         except RaftdError as error:
             for item in items.values():
                 if item and item.file:
-                    yield from FILES.abort(item.file, error)
+                    yield from files.abort(item.file, error)
             raise
 
-    def _attempt(self, items: Items, visible: Visible) -> Steps[None]:
+    def _attempt(self, files: Files, items: Items, visible: Visible) -> Steps[None]:
         writes = {}
         keys = list(items)
         for start in range(0, len(keys), LARGEST_TRANSACTION):
@@ -74,20 +74,20 @@ class Writer:
         for batch in batches((write.change() for write in writes.values()), self.part_size):
             group = [writes[change.operations[0].key] for change in batch]
             if len(group) > 1 and not any(write.added or write.removed for write in group):
-                yield from _commit(group, items)
+                yield from _commit(files, group, items)
             else:
                 for write in group:
-                    yield from self._write_one(write, items)
+                    yield from self._write_one(files, write, items)
 
-    def _write_one(self, write: Write, items: Items) -> Steps[None]:
+    def _write_one(self, files: Files, write: Write, items: Items) -> Steps[None]:
         item = write.item
         if item is None or item.file:
-            return (yield from _commit([write], items))
+            return (yield from _commit(files, [write], items))
         # The transaction has the key twice, and may exceed the value limit by the longest key.
         size = len(bytes(item)) + max(0, 2 * len(item.key) - LONGEST_KEY)
         if size < self._rejected_size:
             try:
-                return (yield from _commit([write], items))
+                return (yield from _commit(files, [write], items))
             except InvalidRequest as error:
                 if not error.code.endswith("too_large") or error.outcome_unknown:
                     raise
@@ -96,22 +96,22 @@ class Writer:
         # With the vectors in the key, a query need not download the heap.
         kept = item.vectors_size if item.vectors_size <= min(self.part_size, len(item.body)) // 2 else 0
         try:
-            file = yield from FILES.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
+            file = yield from files.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
         except (Forbidden, Unauthorized, WrongAddress) as error:
             # The token or a proxy need not allow files. The item is then too large.
             rejection = InvalidRequest(f"item {item.key} exceeds --max-value-size, and cannot be a file: {error}")
             rejection.code = self._rejection_code
             raise rejection from error
         items[item.key] = replace(item, body=item.body[:kept], file=file)
-        yield from _commit([replace(write, item=items[item.key])], items)
+        yield from _commit(files, [replace(write, item=items[item.key])], items)
 
 
-def _commit(group: list[Write], items: Items) -> Steps[None]:
+def _commit(files: Files, group: list[Write], items: Items) -> Steps[None]:
     """One transaction, for small items or for one file. Concurrent updates do not delay each other."""
     removed = [write.removed for write in group if write.removed]
     for is_exact in (True, False):
         change = sum((write.change(is_exact) for write in group), Change())
-        if (yield from FILES.commit(change.conditions, change.operations, group[0].added, removed)):
+        if (yield from files.commit(change.conditions, change.operations, group[0].added, removed)):
             break
     else:
         raise Overtaken
@@ -121,4 +121,4 @@ def _commit(group: list[Write], items: Items) -> Steps[None]:
         # It may have replaced files that it has not seen.
         with deferring_cleanup():
             for write in group:
-                yield from FILES.sweep(write.key + "/")
+                yield from files.sweep(write.key + "/")
