@@ -3,6 +3,7 @@
 import asyncio
 import time
 from contextlib import suppress
+from itertools import count
 
 import pytest
 from google.adk.errors.input_validation_error import InputValidationError
@@ -224,3 +225,40 @@ def test_release_0_9_reads_small_items_and_rejects_large_ones(url):
         old_store.delete(("ada",), "large")
         store.sweep_ttl()
         assert not list(client.heaps.list())
+
+
+@pytest.mark.ci
+@in_loop
+async def test_a_sweep_erases_an_upload_that_was_cancelled_at_any_request(url, monkeypatch):
+    async def cancel_after(call, *arguments):
+        nonlocal remaining
+        result = await send(call, *arguments)
+        if (remaining := remaining - 1) < 0:
+            raise asyncio.CancelledError
+        return result
+
+    async with AsyncClient(url, timeout=50) as client:
+        send, store = client._transport.call, RaftdStore(client)
+        for position in count():
+            remaining = position
+            with monkeypatch.context() as patch, suppress(asyncio.CancelledError):
+                patch.setattr(client._transport, "call", cancel_after)
+                await ITEMS.save(RaftdStore(client), "ada", "scan", LARGE)
+            await ITEMS.delete(store, "ada", "scan")
+            await store.asweep_ttl()
+            assert await heaps(client) == [], position
+            if remaining >= 0:
+                break
+
+
+@in_loop
+async def test_a_sweep_names_an_upload_whose_writer_would_not_retry(url, caplog):
+    name = "ada/!scan/@file-" + "0" * 32
+    async with AsyncClient(url, timeout=50) as client:
+        await client.put(fence := f"langgraph/uploads/{name}/open", "", ttl=600)
+        await client.heaps[f"langgraph/store/{name}"].write(LARGE)
+        await RaftdStore(client).asweep_ttl()
+        assert f"delete {fence} and sweep again" in caplog.text and await heaps(client)
+        await client.delete(fence)
+        await RaftdStore(client).asweep_ttl()
+        assert await heaps(client) == []

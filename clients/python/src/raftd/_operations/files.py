@@ -3,7 +3,7 @@
     RECORDS/NAME                the record, which begins with a JSON object whose first member has the ID
     RECORDS/NAME/@file-ID       the heap, which never changes
     UPLOADS/NAME/@file-ID       the marker, an empty key: the heap is being added or removed
-    UPLOADS/NAME/@file-ID/open  an empty key with a TTL: the upload can still be committed
+    UPLOADS/NAME/@file-ID/open  a key with a TTL: the upload can still be committed. It is empty or CLOSABLE
 
 The versions of a file have the records RECORDS/NAME/@VERSION, and their heaps are named as above.
 A heap is garbage once its upload is closed and no record names it."""
@@ -38,6 +38,8 @@ Calls = Generator[Call[Any], Any, T]
 FILE_MEMBER = "stored in a heap: upgrade the raftd client to 0.10"
 """Older clients reject a record with this member, and show its name."""
 OPEN = "/open"
+CLOSABLE = b"closable"
+"""The writer uploads again if a sweep closes its upload. `raftctl import` and the client of 0.10 would fail."""
 VERSION = "/@"
 UPLOAD_SECONDS = 600
 UPLOAD_BYTES_PER_SECOND = 10_000
@@ -55,7 +57,7 @@ _HEAP = re.compile(r"(.*)/@file-([0-9a-f]{32})", re.DOTALL)
 
 
 class UploadClosed(Conflict):
-    """The upload has expired, was erased or is committed already."""
+    """The upload has expired, was erased or swept, or is committed already."""
 
 
 @dataclass(frozen=True)
@@ -106,7 +108,7 @@ class Files:
         """These files, with the fence of the calling run."""
         return replace(self, fence=Fence.of(cluster))
 
-    def upload(self, key: str, source: Source, *flags: Put) -> Calls[File]:
+    def upload(self, key: str, source: Source, *flags: Put, is_closable: bool = False) -> Calls[File]:
         """Stores the flags, and then a heap for `commit`. First it frees what killed writers have left."""
         yield from _check_access(key)
         with deferring_cleanup():
@@ -114,7 +116,8 @@ class Files:
         file = File(key)
         marker = self._marker(file.heap)
         ttl = min(UPLOAD_SECONDS + len(source) // UPLOAD_BYTES_PER_SECOND, MAX_TTL_SECONDS)
-        yield from self._write(transaction([], [Put(marker + OPEN, b"")], [], kv.lifetime(ttl, None)), answer_to)
+        opening = Put(marker + OPEN, CLOSABLE if is_closable else b"")
+        yield from self._write(transaction([], [opening], [], kv.lifetime(ttl, None)), answer_to)
         try:
             yield from self._write(transaction([], [Put(marker, b""), *flags], []), answer_to)
             yield contents.write(file.heap, source, None, None)
@@ -151,14 +154,14 @@ class Files:
                 for file in removed:
                     yield from self._delete(file.heap)
         elif added and result.results[0] is None:
-            raise UploadClosed(f"write {added.key}: the upload took too long, or its user was deleted. Retry.")
+            raise UploadClosed(f"write {added.key}: the upload took too long, or an erasure has removed it. Retry.")
         return result.succeeded
 
     def abort(self, file: File, cause: RaftdError) -> Calls[None]:
         """Frees an upload unless it was committed. During an outage, that is left to `collect`."""
         if not isinstance(cause, Unavailable):
             with deferring_cleanup():
-                yield transaction([], [Delete(self._marker(file.heap) + OPEN)], [])
+                yield self._closing(file.heap)
                 yield from self._delete_if_garbage(file.heap)
 
     def collect(self) -> Calls[None]:
@@ -169,20 +172,17 @@ class Files:
                 with suppress(Forbidden):
                     yield from self._delete_if_garbage(self.records + key.removeprefix(self.uploads))
 
-    def sweep(self, prefix: str, in_use: Container[str] = ()) -> Calls[None]:
+    def sweep(self, prefix: str, in_use: Container[str] = (), closes_uploads: bool = False) -> Calls[None]:
         """Deletes the garbage of the records with this prefix, with or without markers, as far as the token allows.
-        The heaps `in_use` are not examined."""
+        The heaps `in_use` are not examined. With `closes_uploads`, a heap that waits for its commit is garbage too."""
         page = None
         # The token, a proxy or an old node may not allow heaps.
         with suppress(WrongAddress):
             page = yield from unless(lambda each: each.status in NOT_ALLOWED, contents.page(prefix[:KEPT_STEM]))
         while page:
-            heaps = [each.heap for each in page.items if each.heap not in in_use]
-            keys = (yield from self._upload_keys(prefix[:KEPT_STEM])) if heaps else set()
-            for heap in heaps:
-                if self._marker(heap) + OPEN not in keys:
-                    with suppress(Forbidden):
-                        yield from self._delete_if_garbage(heap)
+            for heap in [each.heap for each in page.items if each.heap not in in_use]:
+                with suppress(Forbidden):
+                    yield from self._delete_if_garbage(heap, closes_uploads)
             page = (yield page.next) if page.next else None
 
     def erase(self) -> Calls[None]:
@@ -200,11 +200,18 @@ class Files:
         page = yield from unless(lambda each: each.status == 403, kv.revisions(self._marker(prefix), PAGE_KEYS))
         return {key for key, _ in page.items} if page else set()
 
-    def _delete_if_garbage(self, heap: str) -> Calls[None]:
-        match = _HEAP.fullmatch(heap)
-        # The order matters: once the upload is closed, no record can begin to name the heap.
-        if match is None or (yield kv.get(self._marker(heap) + OPEN)):
+    def _delete_if_garbage(self, heap: str, closes_upload: bool = False) -> Calls[None]:
+        if (match := _HEAP.fullmatch(heap)) is None:
             return
+        # The order matters: once the upload is closed, no record can begin to name the heap.
+        if upload := (yield kv.get(self._marker(heap) + OPEN)):
+            if not closes_upload:
+                return
+            if upload.value != CLOSABLE:
+                problem = "heap %s stays: an import or an older client may still commit it. To erase it, delete %s"
+                logging.getLogger("raftd").warning(problem + " and sweep again.", heap, upload.key)
+                return
+            yield self._closing(heap)
         stem, id = match.groups()
         # A listing hides what the token may not read, but a get raises Forbidden.
         files = [File.of((yield kv.get(stem)))]
@@ -216,6 +223,9 @@ class Files:
     def _delete(self, heap: str) -> Calls[None]:
         yield contents.delete(heap, None)
         yield transaction([], [Delete(self._marker(heap))], [])
+
+    def _closing(self, heap: str) -> Call[TransactionResult]:
+        return transaction([], [Delete(self._marker(heap) + OPEN)], [])
 
     def _marker(self, heap: str) -> str:
         return self.uploads + heap.removeprefix(self.records)

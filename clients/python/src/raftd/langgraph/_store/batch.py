@@ -181,7 +181,7 @@ class Batch:
             yield from refresh_unless_full(subject, _attempt_each(changes, self.writer.part_size))
 
 
-def sweep(part_size: int, now: float) -> Steps[int]:
+def sweep(part_size: int, now: float, closes_uploads: bool = False) -> Steps[int]:
     """Deletes unused heaps, and the items that have expired and are not changed meanwhile. Returns how many items."""
 
     def relevant(entry: KeyValue) -> StoredItem | None:
@@ -197,7 +197,7 @@ def sweep(part_size: int, now: float) -> Steps[int]:
             unchanged = RevisionIs(item.key, item.revision)
             count += yield from FILES.commit([unchanged], [Delete(item.key)], removed=[item.file])
     yield from FILES.collect()
-    yield from FILES.sweep(ROOT, in_use={item.file.heap for item in items if item.file})
+    yield from FILES.sweep(ROOT, {item.file.heap for item in items if item.file}, closes_uploads)
     return count
 
 

@@ -11,7 +11,7 @@ from langgraph.store.base import BaseStore, IndexConfig, Op, Result, TTLConfig, 
 
 from ... import AsyncClient, Client
 from .._runner import Runner
-from .._steps import PART_SIZE
+from .._steps import PART_SIZE, Steps
 from .._sweeper import Sweeper, seconds
 from .batch import Batch, sweep
 from .items import FILES
@@ -74,12 +74,16 @@ class RaftdStore(BaseStore):
 
     def sweep_ttl(self) -> int:
         """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
-        with their values, and also deletes the heaps that no item uses."""
-        return self._sweeper.sweep()
+        with their values, and also deletes the heaps that no item uses, including that of an interrupted put."""
+        return self._runner.run(self._erasing_sweep())
 
     async def asweep_ttl(self) -> int:
         """The async version of `sweep_ttl`."""
-        return await self._sweeper.asweep()
+        return await self._runner.arun(self._erasing_sweep())
+
+    def _erasing_sweep(self) -> Steps[int]:
+        """Unlike the automatic one, it is a step of an erasure, so it cannot wait for open uploads to expire."""
+        return sweep(self._writer.part_size, time.time(), closes_uploads=True)
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
         self._sweeper.start()

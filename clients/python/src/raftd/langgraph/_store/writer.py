@@ -1,13 +1,14 @@
 """Stores and deletes items. An item becomes a file only if the cluster rejects it as a value."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from io import BytesIO
 
 from ... import Conflict, Delete, Exists, InvalidRequest, KeyValue, Missing, Put, RaftdError, RevisionIs
 from ..._errors import Forbidden, Unauthorized, WrongAddress
 from ..._files import Source
-from ..._operations.files import File, Files, deferring_cleanup
+from ..._operations.files import File, Files, UploadClosed, deferring_cleanup
 from .._keys import LONGEST_KEY
 from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
 from .entries import read_entries
@@ -15,6 +16,8 @@ from .items import StoredItem
 
 LARGEST_VALUE = 32 * 1024 * 1024
 """The most that --max-value-size can allow."""
+UPLOAD_ATTEMPTS = 3
+"""A sweep cannot tell an upload that is about to be committed from one that was abandoned."""
 
 Items = dict[str, StoredItem | None]
 """By key. None deletes."""
@@ -53,6 +56,14 @@ class Writer:
 
     def write(self, files: Files, items: Items, visible: Visible) -> Steps[None]:
         """Removes from `items` what is done."""
+        whole = dict(items)
+        for _ in range(UPLOAD_ATTEMPTS - 1):
+            with suppress(UploadClosed):
+                return (yield from self._write_or_abort(files, items, visible))
+            items.update({key: whole[key] for key in items})
+        yield from self._write_or_abort(files, items, visible)
+
+    def _write_or_abort(self, files: Files, items: Items, visible: Visible) -> Steps[None]:
         busy = Conflict("these items are being created and deleted concurrently, so some were not stored: retry")
         try:
             yield from repeated(lambda: self._attempt(files, items, visible), busy)
@@ -96,7 +107,9 @@ class Writer:
         # With the vectors in the key, a query need not download the heap.
         kept = item.vectors_size if item.vectors_size <= min(self.part_size, len(item.body)) // 2 else 0
         try:
-            file = yield from files.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
+            file = yield from files.upload(
+                item.key, Source(BytesIO(item.body[kept:]), may_change=False), is_closable=True
+            )
         except (Forbidden, Unauthorized, WrongAddress) as error:
             # The token or a proxy need not allow files. The item is then too large.
             rejection = InvalidRequest(f"item {item.key} exceeds --max-value-size, and cannot be a file: {error}")
