@@ -2,6 +2,7 @@
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 from math import inf
 from random import Random
 
@@ -163,6 +164,41 @@ def test_an_order_passes_over_what_it_cannot_compare():
     store = RaftdStore(MemoryClient())
     store.batch(PutOp(NOTES, str(day), {"day": day}) for day in [None, 7, "2026-01-01", "2026-03-01"])
     assert [item.key for item in store.search(NOTES, filter={"day": {"$gt": "2026-02-01"}})] == ["2026-03-01"]
+
+
+@pytest.mark.parametrize("stored", [int, str, Decimal])
+@pytest.mark.parametrize("operand", [int, str])
+def test_an_order_compares_integers_exactly(stored, operand):
+    def found(name):
+        return [item.key for item in store.search(NOTES, filter={"id": {name: operand(middle)}})]
+
+    store, middle = RaftdStore(MemoryClient()), 1_500_000_000_000_000_001
+    store.batch(PutOp(NOTES, key, {"id": stored(middle + step)}) for step, key in enumerate("abc", -1))
+    assert [*map(found, ["$lt", "$lte", "$gte", "$gt"])] == [["a"], ["a", "b"], ["b", "c"], ["c"]]
+
+
+@pytest.mark.parametrize(
+    ("filter", "keys"),
+    [
+        ({"$or": [{"n": 0}, {"n": {"$gt": 1}}]}, "ac"),
+        ({"$or": [{"n": 0}, {"n": 1}], "n": {"$ne": 0}}, "b"),
+        ({"$and": [{"n": {"$gt": 0}}, {"$or": [{"n": 0}, {"n": 2}]}]}, "c"),
+        ({"$nor": [{"n": 0}, {"n": 2}]}, "b"),
+        ({"$not": {"n": 1}}, "ac"),
+        ({"$schema": "v1"}, "abc"),
+        ({"$or": "text"}, ""),
+    ],
+)
+def test_a_filter_combines_conditions(filter, keys):
+    store = RaftdStore(MemoryClient())
+    store.batch(PutOp(NOTES, key, {"n": number, "$schema": "v1"}) for number, key in enumerate("abc"))
+    assert [item.key for item in store.search(NOTES, filter=filter)] == [*keys]
+
+
+def test_a_field_may_have_the_name_of_an_operator():
+    store = RaftdStore(MemoryClient())
+    store.put(NOTES, "query", query := {"$or": [{"n": 1}]})
+    assert [item.key for item in store.search(NOTES, filter=query)] == ["query"]
 
 
 def test_mistakes_are_named():
