@@ -11,7 +11,8 @@ A heap is garbage once its upload is closed and no record names it."""
 import json
 import logging
 import re
-from collections.abc import Callable, Container, Generator, Iterator, Mapping, Sequence
+from collections import deque
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -23,6 +24,7 @@ from typing import Any, TypeVar
 from .. import _contents as contents
 from .. import _keys as kv
 from .._cluster import Cluster
+from .._contents import ListedHeap
 from .._errors import Conflict, Forbidden, NotFound, RaftdError, Unavailable, WrongAddress
 from .._files import Source
 from .._keys import KeyValue
@@ -172,18 +174,9 @@ class Files:
                 with suppress(Forbidden):
                     yield from self._delete_if_garbage(self.records + key.removeprefix(self.uploads))
 
-    def sweep(self, prefix: str, in_use: Container[str] = (), closes_uploads: bool = False) -> Calls[None]:
-        """Deletes the garbage of the records with this prefix, with or without markers, as far as the token allows.
-        The heaps `in_use` are not examined. With `closes_uploads`, a heap that waits for its commit is garbage too."""
-        page = None
-        # The token, a proxy or an old node may not allow heaps.
-        with suppress(WrongAddress):
-            page = yield from unless(lambda each: each.status in NOT_ALLOWED, contents.page(prefix[:KEPT_STEM]))
-        while page:
-            for heap in [each.heap for each in page.items if each.heap not in in_use]:
-                with suppress(Forbidden):
-                    yield from self._delete_if_garbage(heap, closes_uploads)
-            page = (yield page.next) if page.next else None
+    def sweep(self, prefix: str) -> Calls[None]:
+        """Deletes the garbage of the records with this prefix, with or without markers, as far as the token allows."""
+        return Sweep(self, prefix).finish()
 
     def erase(self) -> Calls[None]:
         """Deletes all these files, including those that are being uploaded."""
@@ -229,6 +222,55 @@ class Files:
 
     def _marker(self, heap: str) -> str:
         return self.uploads + heap.removeprefix(self.records)
+
+
+class Sweep:
+    """Deletes the garbage among the heaps with a prefix. A caller that lists the records passes each page to
+    `advance`, which spares the requests for the heaps in use. It holds about one page of each."""
+
+    def __init__(self, files: Files, prefix: str, closes_uploads: bool = False):
+        """With `closes_uploads`, the heap of a closable upload is garbage too."""
+        self._files = files
+        self._closes_uploads = closes_uploads
+        self._next_page: Call[Page[ListedHeap]] | None = contents.page(prefix[:KEPT_STEM])
+        self._has_listed = False
+        self._heaps: deque[str] = deque()
+        self._in_use: set[str] = set()
+
+    def advance(self, records: Sequence[KeyValue]) -> Calls[None]:
+        """Examines the heaps whose names sort before the last record. A heap's name sorts after its record, unless it
+        is shortened."""
+        if records:
+            self._in_use |= {file.heap for file in map(File.of, records) if file}
+            yield from self._examine(before=records[-1].key)
+            self._in_use = {heap for heap in self._in_use if heap >= records[-1].key}
+
+    def finish(self) -> Calls[None]:
+        """Examines the remaining heaps."""
+        return self._examine(before=None)
+
+    def _examine(self, before: str | None) -> Calls[None]:
+        while self._heaps or self._next_page:
+            if not self._heaps:
+                yield from self._list()
+            elif before is not None and self._heaps[0] >= before:
+                return
+            elif (heap := self._heaps.popleft()) not in self._in_use:
+                with suppress(Forbidden):
+                    yield from self._files._delete_if_garbage(heap, self._closes_uploads)
+
+    def _list(self) -> Calls[None]:
+        assert self._next_page
+        page = None
+        if self._has_listed:
+            page = yield from answer_to(self._next_page)
+        else:
+            # The token, a proxy or an old node may not allow heaps.
+            with suppress(WrongAddress):
+                page = yield from unless(lambda each: each.status in NOT_ALLOWED, self._next_page)
+        self._has_listed = True
+        self._heaps.extend(each.heap for each in (page.items if page else ()))
+        self._next_page = page.next if page else None
 
 
 def download(heap: str) -> Calls[bytes | None]:

@@ -4,7 +4,6 @@ import asyncio
 import logging
 import time
 from contextlib import suppress
-from itertools import groupby
 from math import inf
 from typing import Any
 
@@ -20,8 +19,10 @@ from .._async.client import AsyncClient
 from .._cache import Cache
 from .._conversations import Conversations, escaped, unescaped
 from .._errors import Forbidden, Unavailable
-from .._operations.files import KEPT_STEM, PAGE_KEYS, File, UploadClosed
-from .._operations.steps import Retries, Steps, T, read_pages
+from .._keys import KeyValue
+from .._messages import Call, Page
+from .._operations.files import KEPT_STEM, PAGE_KEYS, File, Sweep, UploadClosed
+from .._operations.steps import Retries, Steps, T, answer_to, read_pages
 from .._transactions import Put
 from . import _parts, _state
 from ._versions import Version, Versions
@@ -139,18 +140,31 @@ class RaftdArtifactService(BaseArtifactService):
     async def sweep(self, *, app_name: str) -> int:
         """Deletes the app's expired artifacts, and returns how many. It also deletes the heaps that none uses."""
         files = _state.artifacts(self._chats, app_name)
-        listed = await self._run(read_pages(kv.page(files.records, PAGE_KEYS), Version.of))
+        heaps = Sweep(files, files.records)
         count = 0
-        for artifact, group in groupby(reversed(listed), lambda version: version.artifact):
-            versions = list(group)
-            user_id, session_id, _ = _ids(artifact)
-            if session_id is None or time.time() < (versions[-1].record["expiry"] or inf):
-                continue
-            if await self._chats.client.session(self._chats.name(app_name, user_id, session_id.strip())).info() is None:
-                count += await self._run(Versions(files, artifact).delete(versions))
+        previous = None
+        call: Call[Page[KeyValue]] | None = kv.page(files.records, PAGE_KEYS)
+        while call:
+            page: Page[KeyValue] = await self._run(answer_to(call))
+            for version in filter(None, map(Version.of, page.items)):
+                # An artifact's newest version is listed first.
+                if version.artifact != previous:
+                    count += await self._delete_if_expired(app_name, Versions(files, version.artifact), version)
+                previous = version.artifact
+            await self._run(heaps.advance(page.items))
+            call = page.next
+        await self._run(heaps.finish())
         await self._run(files.collect())
-        await self._run(files.sweep(files.records, in_use={version.file.heap for version in listed}))
         return count
+
+    async def _delete_if_expired(self, app_name: str, versions: Versions, newest: Version) -> bool:
+        user_id, session_id, _ = _ids(versions.artifact)
+        if session_id is None or time.time() < (newest.record["expiry"] or inf):
+            return False
+        if await self._chats.client.session(self._chats.name(app_name, user_id, session_id.strip())).info():
+            return False
+        found = await self._run(versions.all())
+        return found[-1:] == [newest] and await self._run(versions.delete(found))
 
     async def _add_version(self, versions: Versions, upload: File, record: dict[str, Any], contents: object) -> int:
         try:

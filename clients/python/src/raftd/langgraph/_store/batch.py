@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import takewhile
 from math import inf
@@ -11,9 +11,22 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op, PutOp, Result, SearchItem, SearchOp
 
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
-from ..._operations.files import Files
+from ... import _keys as kv
+from ..._messages import Call, Page
+from ..._operations.files import Files, Sweep
 from .._capacity import refresh_unless_full
-from .._steps import LARGEST_TRANSACTION, Change, Steps, attempt, batches, read, read_revisions, repeated, scan
+from .._steps import (
+    LARGEST_PAGE,
+    LARGEST_TRANSACTION,
+    Change,
+    Steps,
+    answer_to,
+    attempt,
+    batches,
+    read,
+    read_revisions,
+    repeated,
+)
 from .._sweeper import seconds
 from . import vectors
 from .filters import has_fields, meets
@@ -183,21 +196,27 @@ class Batch:
 
 def sweep(part_size: int, now: float, closes_uploads: bool = False) -> Steps[int]:
     """Deletes unused heaps, and the items that have expired and are not changed meanwhile. Returns how many items."""
+    heaps = Sweep(FILES, ROOT, closes_uploads)
+    count = 0
+    call: Call[Page[KeyValue]] | None = kv.page(ROOT, LARGEST_PAGE)
+    while call:
+        page: Page[KeyValue] = yield from answer_to(call)
+        expired = [item for item in map(StoredItem.read, page.items) if item.has_expired(now)]
+        count += yield from _delete_unchanged(expired, part_size)
+        yield from heaps.advance(page.items)
+        call = page.next
+    yield from heaps.finish()
+    yield from FILES.collect()
+    return count
 
-    def relevant(entry: KeyValue) -> StoredItem | None:
-        item = StoredItem.read(entry)
-        return replace(item, body=b"") if item.file or item.has_expired(now) else None
 
-    items = yield from scan(ROOT, relevant)
-    expired = [item for item in items if item.has_expired(now)]
-    small = [Change([Delete(item.key)], [RevisionIs(item.key, item.revision)]) for item in expired if not item.file]
+def _delete_unchanged(items: Sequence[StoredItem], part_size: int) -> Steps[int]:
+    small = [Change([Delete(item.key)], [RevisionIs(item.key, item.revision)]) for item in items if not item.file]
     count = yield from _attempt_each(small, part_size)
-    for item in expired:
+    for item in items:
         if item.file:
             unchanged = RevisionIs(item.key, item.revision)
             count += yield from FILES.commit([unchanged], [Delete(item.key)], removed=[item.file])
-    yield from FILES.collect()
-    yield from FILES.sweep(ROOT, {item.file.heap for item in items if item.file}, closes_uploads)
     return count
 
 
