@@ -104,7 +104,7 @@ final class StreamWorld: ReplicaClient, StreamEnvironment {
     let corruptionReason: String? = nil
     let standing = ReplicaStanding()
     func submit(_: AdmittedRequest, then completion: @escaping (Answer) -> Void) { barriers.append(completion) }
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> () -> Void { {} }
+    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void { { _ in } }
     func audit(_: AuditEvent) {}
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("streams do not ask for it") }
 

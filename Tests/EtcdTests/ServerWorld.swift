@@ -143,9 +143,9 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
         pending.append((request.body, completion))
     }
 
-    func submit(_: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> () -> Void {
+    func submit(_: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void {
         completion(.done)
-        return {}
+        return { _ in }
     }
     func audit(_: AuditEvent) {}
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("no test asks for the members") }

@@ -163,7 +163,7 @@ public final class Replica {
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
         case .administer(let request, let id): administer(request, id: id, now: now)
-        case .abandon(let id): abandonAdminRequest(id, now: now)
+        case .adminClient(let state, let id): noteAdminClient(state, id: id, now: now)
         case .joinAnswered(let answer): discover(now: now) { _ in discovery.joinAnswered(answer, now: now) }
         case .probed(let context, let result): probed(context, result, now: now)
         case .releaseTold(let instance, let told): releaseTold(instance, told, now: now)

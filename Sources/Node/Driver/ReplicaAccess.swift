@@ -42,15 +42,30 @@ extension ReplicaAccess {
 
     /// Executes an operator's request while its client waits. After a hang, the client may have given up long ago.
     func administer(_ change: AdminRequest, by caller: Caller, _ handle: ResponseHandle) {
-        handle.confirmClient { [self] in
+        handle.watchClient { [self] in
             let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
             audit(.administered(change.words, by: sender))
-            handle.onClose(submit(change) { handle.respond(Administration.response(to: $0)) })
+            let notify = submit(change) { handle.respond(Administration.response(to: $0)) }
+            handle.onClose { notify(.gone) }
+            return notify
         }
     }
 
     func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void) {
         submit(request, for: .completion(completion))
+    }
+}
+
+extension ResponseHandle {
+    /// Calls `start` once the client is known to wait. Its result learns whether a client that ends its input still does.
+    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) {
+        confirmClient {
+            let notify = start()
+            onInputEnd {
+                notify(.uncertain)
+                confirmClient { notify(.waiting) }
+            }
+        }
     }
 }
 

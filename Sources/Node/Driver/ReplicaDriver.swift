@@ -164,10 +164,12 @@ final class ReplicaDriver: ReplicaAccess {
         receive(.peerRequest(message, token: token))
     }
 
-    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> () -> Void {
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) ->
+        Void
+    {
         let id = waiting.insert(.administrator(completion))
         receive(.administer(change, id: id))
-        return { [weak self] in self?.receive(.abandon(id: id)) }
+        return { [weak self] in self?.receive(.adminClient($0, id: id)) }
     }
 
     /// Registers who waits for an answer, until the connection closes.

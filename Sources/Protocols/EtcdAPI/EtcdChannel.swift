@@ -1,5 +1,6 @@
 public import Etcd
 public import HTTP
+public import ReplicaTypes
 
 /// The way on which a call has come: gRPC, or the JSON gateway.
 public protocol EtcdChannel {
@@ -13,8 +14,9 @@ public protocol EtcdChannel {
     /// The name of a request header with a condition that the call would ignore.
     var conditionHeader: String? { get }
 
-    /// Calls `confirmed` once the client is known to wait for the response, possibly at once, and never if it has gone.
-    func confirmClient(then confirmed: @escaping () -> Void)
+    /// Calls `start` once the client is known to wait, possibly at once, and never if it has gone. Its result learns
+    /// whether a client that ends its input still waits.
+    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void)
     /// True if a message of this size needs a permit of the server's budget.
     func needsPermit(for byteCount: Int) -> Bool
     /// Calls `granted` once the budget has room, possibly at once, and never after the call has closed.
@@ -30,7 +32,8 @@ public protocol EtcdChannel {
 extension EtcdChannel {
     public var conditionHeader: String? { nil }
 
-    public func confirmClient(then confirmed: @escaping () -> Void) { confirmed() }
+    // discarded: the end of the call reports a client that has gone
+    public func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) { _ = start() }
 
     public func needsPermit(for _: Int) -> Bool { false }
 

@@ -47,11 +47,13 @@ extension EtcdServer {
     }
 
     private func administer(_ change: AdminRequest, _ call: EtcdCall, then step: @escaping () -> Void) {
-        call.channel?.confirmClient { [replica] in
+        call.channel?.watchClient { [replica] in
             replica.audit(.administered(change.words, by: call.caller.name))
-            call.onEnd = replica.submit(change) {
+            let notify = replica.submit(change) {
                 if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
             }
+            call.onEnd = { notify(.gone) }
+            return notify
         }
     }
 

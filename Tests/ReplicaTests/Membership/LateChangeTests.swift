@@ -84,6 +84,18 @@ import Tiers
         #expect(isMemberLater())
     }
 
+    @Test(.slow) func aNodeThatResumesForwardsNothingForAClientThatHasGone() throws {
+        simulation.kill(leader)
+        let id = simulation.administer(leave, at: entry)
+        simulation.run(forMicroseconds: 100)
+        simulation.pause(entry)
+        simulation.abandon(id, at: entry)
+        try simulation.wait { simulation.leader?.replica?.raft.canReconfigure == true }
+        simulation.run(forMilliseconds: 200)
+        simulation.resume(entry)
+        #expect(isMemberLater())
+    }
+
     @Test(.slow) func anEqualRequestOutlastsTheWithdrawalOfAnother() throws {
         simulation.pause(leader)
         let ids = (0..<2).map { _ in simulation.administer(leave, at: entry) }
@@ -98,6 +110,10 @@ import Tiers
         let id = simulation.administer(leave, at: leader)
         let replica = try simulation.replica(leader)
         try simulation.wait { replica.raft.isProvingQuorum }
+        // The proof outlasts the check of the connection.
+        for node in simulation.nodes where node.place != leader {
+            node.diskHangsUntil = simulation.now.advanced(byMilliseconds: 100)
+        }
         simulation.abandon(id, at: leader)
         #expect(isMemberLater())
     }

@@ -28,6 +28,11 @@ struct Administration {
     }
 
     func place(ofID id: UInt64) -> Int? { requests.firstIndex { $0.id == id } }
+
+    func isSuspended(_ change: MembershipChange) -> Bool {
+        guard case .own(let id) = change.source else { return false }
+        return requests.contains { $0.id == id && $0.isSuspended }
+    }
 }
 
 extension Replica {
@@ -46,11 +51,12 @@ extension Replica {
                 removesMember: request.takesOut(of: members)))
     }
 
-    /// Ends the request of an operator who has closed the connection.
-    func abandonAdminRequest(_ id: UInt64, now: Instant) {
-        if discovery.standing == .checking, !isStopping { return heldRequests.append(.abandon(id: id)) }
-        guard let request = administration.requests.first(where: { $0.id == id }) else { return }
-        fail(request, AdminRefusal(code: .unavailable, message: "the client has closed its connection"), now: now)
+    func noteAdminClient(_ state: AdminClientState, id: UInt64, now: Instant) {
+        if discovery.standing == .checking, !isStopping { return heldRequests.append(.adminClient(state, id: id)) }
+        guard let place = administration.place(ofID: id) else { return }
+        guard state == .gone else { return administration.requests[place].isSuspended = state == .uncertain }
+        let refusal = AdminRefusal(code: .unavailable, message: "the client has closed its connection")
+        fail(administration.requests[place], refusal, now: now)
     }
 
     /// The reason why this node does not pass a request on; `nil` if it does.
@@ -76,7 +82,7 @@ extension Replica {
     func driveAdministration(now: Instant) {
         for request in administration.requests where now >= request.deadline { expire(request, now: now) }
         for request in administration.requests where isKnownToBeDone(request) { finishAdminRequest(request.id, .done) }
-        for request in administration.requests {
+        for request in administration.requests where !request.isSuspended {
             switch request.state {
             case .queued: break
             case .asked(_, let asked):
@@ -193,7 +199,7 @@ extension Replica {
         return administration.requests.reduce(.never) { earliest, request in
             guard request.state != .queued else { return earliest }
             var due = request.deadline
-            if canRoute, case .waiting(let until) = request.state { due = min(due, until) }
+            if canRoute, !request.isSuspended, case .waiting(let until) = request.state { due = min(due, until) }
             return min(earliest, due)
         }
     }

@@ -181,6 +181,7 @@ extension Replica {
     /// True if the change can go on now: the engine has become free since the last attempt.
     private func isReadyToAdvance(_ change: MembershipChange) -> Bool {
         switch change.step {
+        case _ where administration.isSuspended(change): false
         case .waiting: if case .transfer = change.request { raft.transferTarget == nil } else { raft.canReconfigure }
         case .dialled: raft.canReconfigure
         case .dialling, .pausing, .checking, .proving, .committing, .transferring: false
@@ -188,7 +189,7 @@ extension Replica {
     }
 
     private func advanceChange(now: Instant) {
-        guard let change = membership.current else { return }
+        guard let change = membership.current, !administration.isSuspended(change) else { return }
         switch (change.step, change.request) {
         // Without a cluster ID in the question, a node with a cluster of its own would pass for an empty one.
         case (.waiting, .join(let nodeID, let address, let asLearner)):
@@ -237,6 +238,8 @@ extension Replica {
             refuseChange(
                 .timeout, "the outcome is unknown: \(unavailability(now: now)). Retry later",
                 now: now)
+        case .waiting where raft.canReconfigure && change.copyCheck == nil:
+            refuseChange(.unavailable, "the request has timed out in the leader's queue; retry", now: now)
         case .dialling, .pausing:
             guard let delay = change.enrollment?.delay else { fallthrough }
             refuseChange(.unavailable, delay, now: now)

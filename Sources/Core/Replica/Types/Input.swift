@@ -49,8 +49,8 @@ public enum Input: Sendable {
 
     /// An operator asks for a change; answered by `Effect.administered` with the same id.
     case administer(AdminRequest, id: UInt64)
-    /// That operator has closed the connection. The request is still answered, unless it has been.
-    case abandon(id: UInt64)
+    /// That operator's connection has changed. The request is answered in any case.
+    case adminClient(AdminClientState, id: UInt64)
     /// The answer to an `Effect.requestJoin`.
     case joinAnswered(JoinAnswer)
     /// The answer to an `Effect.probe`.

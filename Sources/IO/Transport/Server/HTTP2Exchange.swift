@@ -52,6 +52,8 @@ final class HTTP2Exchange: Responder {
     var isConnected: Bool { stage != .closed && !stream.isClosed && session.isConnected }
     var hasClientEnded: Bool { !isConnected }
 
+    func setInputEndHook(_: RequestID, _: @escaping () -> Void) {}
+
     func confirmClient(then confirmed: @escaping () -> Void) {
         if isConnected, !session.hasClientClosed { confirmed() }
     }

@@ -16,6 +16,7 @@ protocol Responder: AnyObject {
 
     func readPart(of id: RequestID, count: Int, _ take: @escaping ([UInt8], Bool) -> Void)
     func confirmClient(then confirmed: @escaping () -> Void)
+    func setInputEndHook(_ id: RequestID, _ hook: @escaping () -> Void)
     func setCloseHook(_ id: RequestID, _ hook: @escaping () -> Void)
     func reserve(
         _ byteCount: Int, isEstimate: Bool, isStreamed: Bool, for id: RequestID,

@@ -59,8 +59,12 @@ public struct ResponseHandle {
     public var hasClientEnded: Bool { responder.hasClientEnded }
 
     /// Calls `confirmed` once the client is known to wait for the response, usually at once, and never if it has gone.
-    /// If it goes later, the connection closes. A client that only closes its sending side still waits.
+    /// The connection then closes. A client that has only closed its sending side still waits.
     public func confirmClient(then confirmed: @escaping () -> Void) { responder.confirmClient(then: confirmed) }
+
+    /// Calls `hook` if the client closes its sending side from now on, before the response. Over HTTP/2 that closes the
+    /// connection instead.
+    public func onInputEnd(_ hook: @escaping () -> Void) { responder.setInputEndHook(id, hook) }
 
     /// Calls `hook` once if the connection closes before the response; replaces an earlier hook.
     public func onClose(_ hook: @escaping () -> Void) { responder.setCloseHook(id, hook) }

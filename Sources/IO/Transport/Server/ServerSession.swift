@@ -42,8 +42,8 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private var requestCount: Int = 0
     private var isResumePlanned = false
     private var hasPeerEnded = false
-    /// True once a request depends on its client's presence. The end of the input then starts the probe.
-    private var isClientWatched = false
+    /// Those of answered requests stay until the next is set.
+    private var inputEndHooks: [(id: ServerConnection.RequestID, hook: () -> Void)] = []
     private var probe: ClientProbe?
     private var lingerEnd: UInt64 = 0
     /// The total number of bytes written to the connection.
@@ -118,9 +118,18 @@ final class ServerSession: TCPConnectionDelegate, Responder {
 
     func confirmClient(then confirmed: @escaping () -> Void) {
         guard isConnected else { return }
-        isClientWatched = true
         if probe == nil, tcp.hasPeerEnded { probe = ClientProbe(of: self) }
         if let probe { probe.confirm(then: confirmed) } else { confirmed() }
+    }
+
+    func setInputEndHook(_ id: ServerConnection.RequestID, _ hook: @escaping () -> Void) {
+        guard isConnected, !hasPeerEnded else { return }
+        inputEndHooks = awaitedInputEndHooks + [(id, hook)]
+    }
+
+    private var awaitedInputEndHooks: [(id: ServerConnection.RequestID, hook: () -> Void)] {
+        guard let first = connection.firstUnanswered else { return [] }
+        return inputEndHooks.filter { $0.id >= first }
     }
 
     /// Closes the connection after its next response, and asks streams to end.
@@ -215,7 +224,7 @@ extension ServerSession {
         connection.receiveEnd()
         settle()
         tellStreams(.clientEnded)
-        if isClientWatched, connection.outstanding > 0, streams.isEmpty { confirmClient {} }
+        for (_, hook) in awaitedInputEndHooks { hook() }
     }
 
     func drained(_: TCPConnection) { settle() }
@@ -339,6 +348,7 @@ extension ServerSession {
         let hooks = closeHooks
         (closeHooks, partReader, bodyPermit) = ([:], nil, nil)
         laterResponses = [:]
+        inputEndHooks = []
         probe?.close()
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }

@@ -4,6 +4,7 @@ import Etcd
 import EtcdAPI
 import HTTP
 import HTTP2
+import Replica
 import Transport
 
 /// A call of etcd's API on a stream of HTTP/2. The stream's context is the call.
@@ -80,8 +81,9 @@ struct GRPCChannel: EtcdChannel {
     /// On a crowded connection each stream gets one message at a time.
     var isWritable: Bool { stream.pendingBytes < (session.pendingBytes < GRPCChannel.freeBytes ? 16 << 10 : 1) }
 
-    func confirmClient(then confirmed: @escaping () -> Void) {
-        if !session.hasClientClosed { confirmed() }
+    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) {
+        // discarded: HTTP/2 has no half-close, and the end of the call reports a client that has gone
+        if !session.hasClientClosed { _ = start() }
     }
 
     func needsPermit(for byteCount: Int) -> Bool { session.pendingBytes + byteCount > GRPCChannel.freeBytes }

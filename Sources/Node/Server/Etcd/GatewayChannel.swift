@@ -2,6 +2,7 @@ import API
 import Etcd
 import EtcdAPI
 import HTTP
+import Replica
 import Transport
 
 /// A call of etcd's API as one request of HTTP, in JSON.
@@ -45,7 +46,7 @@ final class GatewayChannel: EtcdChannel {
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
 
-    func confirmClient(then confirmed: @escaping () -> Void) { handle.confirmClient(then: confirmed) }
+    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) { handle.watchClient(start) }
 
     func needsPermit(for byteCount: Int) -> Bool { byteCount > ResponseHandle.largeBytes }
 

@@ -20,8 +20,9 @@ public protocol ReplicaClient: AnyObject {
     /// Sends a request to the replica. `completion` runs later, once.
     func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void)
     /// Passes on an operator's request.
-    /// - Returns: a closure to call if the operator disconnects. A change that has not reached the log is then dropped.
-    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> () -> Void
+    /// - Returns: a closure to call when the state of the operator's connection changes.
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) ->
+        Void
     /// Writes a line of the audit log.
     func audit(_ event: AuditEvent)
     /// - Parameter clientAddress: the node's address for clients; `nil` without a client port.

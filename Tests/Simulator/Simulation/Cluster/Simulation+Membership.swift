@@ -15,9 +15,21 @@ extension Simulation {
         return nextAdminRequest
     }
 
-    /// The operator closes the connection of a request.
+    /// The operator closes the connection of a request. The node needs a round trip to tell that from a half-close.
     public func abandon(_ id: UInt64, at node: Int) {
-        queue.add(.input(.abandon(id: id), node: node, boot: nodes[node].boot), at: now)
+        let boot = nodes[node].boot
+        queue.add(.input(.adminClient(.uncertain, id: id), node: node, boot: boot), at: now)
+        finishProbe(of: id, at: node, boot: boot, hasBegun: !nodes[node].isPaused)
+    }
+
+    private func finishProbe(of id: UInt64, at node: Int, boot: UInt64, hasBegun: Bool) {
+        after(milliseconds: 10) { simulation in
+            guard simulation.nodes[node].boot == boot else { return }
+            guard hasBegun else {
+                return simulation.finishProbe(of: id, at: node, boot: boot, hasBegun: !simulation.nodes[node].isPaused)
+            }
+            simulation.deliver(.adminClient(.gone, id: id), to: node, boot: boot)
+        }
     }
 
     func administered(_ answer: AdminResponse, id: UInt64) {

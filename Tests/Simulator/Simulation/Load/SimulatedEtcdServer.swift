@@ -61,7 +61,7 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
         simulation.ask(request.body, at: node.place) { if let answer = $0 { completion(answer) } }
     }
 
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
+    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void {
         preconditionFailure("simulated operators do not use etcd's API")
     }
 
