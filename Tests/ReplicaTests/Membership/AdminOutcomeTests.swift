@@ -56,6 +56,8 @@ private final class Admin {
     /// The changes that leaders have begun in this round. An entry that was lost later has no position in the log.
     private var begun: [(change: Change, time: Instant, position: LogPosition?)] = []
     private var seen: [Configuration] = Array(repeating: .none, count: 5)
+    /// The newest that any node has committed, also one that has died since.
+    private var newest: (index: LogIndex, configuration: Configuration)
     private var faultsEnd = Instant.zero
     private var hasKilled = false
 
@@ -68,6 +70,7 @@ private final class Admin {
         settings.network.administrationTimeoutMicroseconds = 1_000 * PeerTimeouts.administrationMilliseconds
         simulation = try Simulation.formed(settings, seed: seed)
         random = SeededRandom(seed: seed)
+        newest = try simulation.replica(simulation.roles().leader).raft.committedConfiguration
         simulation.onTurnEnd.append { [unowned self] in observe($0) }
         simulation.network.losesRequest = { [unowned self] request, sender, _ in
             if case .requestVote(let vote) = request.body, vote.isTransfer {
@@ -87,11 +90,7 @@ private final class Admin {
         throw Violation(([head] + story + simulation.reports.suffix(25)).joined(separator: "\n"))
     }
 
-    /// The newest that any node has committed.
-    private var committed: Configuration {
-        simulation.nodes.compactMap { $0.replica?.raft.committedConfiguration }.max { $0.index < $1.index }?
-            .configuration ?? .none
-    }
+    private var committed: Configuration { newest.configuration }
     private var members: [SimulatedNode] { simulation.nodes.filter { committed.member(named: $0.nodeID) != nil } }
 
     func work() throws {
@@ -250,6 +249,7 @@ private final class Admin {
     private func observe(_ node: SimulatedNode) {
         // The health status of a node that logs nothing is not rendered again, which shortens a run.
         node.nextDiagnostics = .never
+        if let known = node.replica?.raft.committedConfiguration, known.index > newest.index { newest = known }
         for attempt in attempts where attempt.node === node && attempt.end == nil && attempt.boot == node.boot {
             if !attempt.hasGivenUp { attempt.wasNeverSeen = false }
             if attempt.hasGivenUp || simulation.adminAnswers[attempt.id] != nil { attempt.end = simulation.now }

@@ -59,7 +59,7 @@ import Tiers
         simulation.network.losesRequest = { request, _, _ in request.body == .timeoutNow }
         let refusal = try simulation.refusal(of: .transfer(to: simulation.nodes[followers[0]].nodeID), at: leader)
         // The message may be delayed rather than lost.
-        #expect(refusal.code == .timeout && refusal.message.contains("has not taken over"), "\(refusal)")
+        #expect(refusal.code == .timeout && refusal.message.contains("was told to take over"), "\(refusal)")
         #expect(try simulation.roles().leader == leader)
         try simulation.put("key", "value", at: followers[0])
     }

@@ -155,8 +155,9 @@ extension Replica {
         guard let leader = raft.leader else { return }
         if leader.instance == target.instance { return endChange(.done, now: now) }
         if raft.currentTerm == term, raft.isLeader, raft.transferTarget == target.number { return }
-        guard raft.currentTerm != raft.handoverTerm else {
-            let reason = "\(target.name) has not taken over in time, but may still do so"
+        // A target that was told may have led meanwhile, or may still start its election.
+        guard raft.handoverTerm < term else {
+            let reason = "\(target.name) was told to take over, but \(leader) is the leader"
             return refuseChange(.timeout, "the outcome is unknown: \(reason). It is safe to retry", now: now)
         }
         refuseChange(.unavailable, "\(target.name) did not take over: \(leader) is the leader. Try again", now: now)
