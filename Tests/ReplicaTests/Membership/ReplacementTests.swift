@@ -146,7 +146,8 @@ import Tiers
     }
 
     /// Two of three were wiped, and one of them knows it: the two are a majority of their list, and form nothing.
-    @Test(.slow) func whoWasToldThatItsDiskIsLostFormsNoOtherCluster() throws {
+    @Test(.slow, arguments: [true, false]) func whoWasToldThatItsDiskIsLostFormsNoOtherCluster(listsLeader: Bool) throws
+    {
         let simulation = try Self.formed()
         let (leader, followers) = try simulation.roles()
         let wiped = followers.map { simulation.nodes[$0] }
@@ -156,6 +157,10 @@ import Tiers
         simulation.crash(wiped[0].place)
         simulation.crash(leader)
         Self.loseDisk(of: wiped[1], in: simulation)
+        // A stored conflict holds only while its address is listed.
+        for (node, other) in zip(wiped, wiped.reversed()) where !listsLeader {
+            node.peers = [PeerSpecification(nodeID: other.nodeID, address: other.address)]
+        }
         for node in wiped { simulation.start(node.place) }
         simulation.run(forMilliseconds: 10_000)
         #expect(simulation.leader == nil, "\(simulation.troubles)")
