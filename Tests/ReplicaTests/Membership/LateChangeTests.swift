@@ -85,15 +85,20 @@ import Tiers
     }
 
     @Test(.slow) func aNodeThatResumesForwardsNothingForAClientThatHasGone() throws {
-        simulation.kill(leader)
+        simulation.pause(leader)
         let id = simulation.administer(leave, at: entry)
         simulation.run(forMicroseconds: 100)
         simulation.pause(entry)
         simulation.abandon(id, at: entry)
-        try simulation.wait { simulation.leader?.replica?.raft.canReconfigure == true }
+        try simulation.wait { simulation.leader?.isPaused == false }
         simulation.run(forMilliseconds: 200)
+        var isForwarded = false
+        simulation.network.losesRequest = { request, _, _ in
+            if case .administer = request.body { isForwarded = true }
+            return false
+        }
         simulation.resume(entry)
-        #expect(isMemberLater())
+        #expect(isMemberLater() && !isForwarded)
     }
 
     @Test(.slow) func anEqualRequestOutlastsTheWithdrawalOfAnother() throws {
