@@ -88,11 +88,16 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     assert new["peers"] == []
     assert api(survivor).put("key0", "new").json()["revision"] > old["log_length"] + 1_000_000
 
-    # The others still count it as a member, so it serves only while they have no majority.
+    # The others still count it as a member, so it stops serving once they have a leader, until it no longer lists them.
     cluster.start(others)
     assert api(others[0]).get("key0").text.startswith("0 ")
     wait_unready(survivor, "counts node3 as a member")
     assert api(survivor).get("key0").status == 503
-    others[0].kill()
-    wait_unready(survivor, "Each cluster accepts writes")
+    for node in others:
+        node.kill()
+    wait_unready(survivor, "If it is gone for good, remove")
+    assert api(survivor).get("key0").status == 503
+    survivor.peers = []
+    survivor.stop()
+    cluster.start([survivor])
     assert api(survivor).get("key0").text == "new"
