@@ -24,6 +24,8 @@ final class PeerLinks {
         let lane: Lane
     }
 
+    /// The words with which a node of any release rejects requests while it reads its directory.
+    static let startingText = "this node is starting"
     private static let headers = [HTTPHeader("Content-Type", PeerPath.contentType)]
     private static let reportPath = "/raft/report"
 
@@ -206,7 +208,7 @@ final class PeerLinks {
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
                 let reason = "responded with status \(response.status.code): \(text)"
                 // A proxy also responds with 503 for a node that is down.
-                if response.status == .serviceUnavailable, text.contains(StartupPorts.rejection) {
+                if response.status == .serviceUnavailable, text.contains(startingText) {
                     return .sendFailed(context, .starting(reason: reason))
                 }
                 return .sendFailed(

@@ -9,9 +9,6 @@ import Transport
 /// The ports of a node while it reads its log: `/livez` says that it lives, `/readyz` how far it is, and any other request is asked to come again.
 /// ``APIServer`` takes them over.
 final class StartupPorts {
-    /// Peers recognize a starting node of any release by these words.
-    static let rejection = "this node is starting"
-
     /// Nil without a client port.
     let client: HTTPServer?
     /// Nil for a standalone node.
@@ -61,7 +58,7 @@ final class StartupPorts {
     private static func policy(_ progress: String) -> RequestPolicy {
         var policy = RequestPolicy(bodyBytes: 0)
         policy.bodyRefusal = HTTPParseError(
-            .serviceUnavailable, code: "unavailable", "\(rejection): \(progress)",
+            .serviceUnavailable, code: "unavailable", "\(PeerLinks.startingText): \(progress)",
             headers: [HTTPHeader("Retry-After", "1")])
         return policy
     }
@@ -75,7 +72,7 @@ final class StartupPorts {
         case "/readyz": return text(.serviceUnavailable, "log: failed: \(progress)\n")
         case "/raft/report": return MemberReport.starting(nodeID, progress)
         default:
-            return StreamRequest.response(to: .unavailable("\(rejection): \(progress)"), of: request)
+            return StreamRequest.response(to: .unavailable("\(PeerLinks.startingText): \(progress)"), of: request)
         }
     }
 }
