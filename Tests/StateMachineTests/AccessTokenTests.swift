@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import Testing
 import Tiers
@@ -131,10 +132,35 @@ struct AccessTokenTests {
 
         tokens = AccessTokens()
         let scope = AccessRules.Scope(resource: .keys, name: [UInt8](repeating: 0x61, count: 1024), isPrefix: true)
-        let long = AccessRules(read: Array(repeating: scope, count: AccessRules.maximumScopes))
+        let long = AccessRules(read: Array(repeating: scope, count: AccessRules.maximumStoredScopes))
         var count = 0
         while create(count, long) == .created(revision: 1) { count += 1 }
         #expect(count > 900 && count < 1000 && tokens.bytes <= AccessTokens.maximumBytes)
+    }
+
+    @Test("rules of any number are stored as at most 64 scopes", arguments: 0...AccessRules.maximumScopes)
+    func packing(count: Int) throws {
+        var random = SeededRandom(seed: UInt64(count))
+        let scopes = (0..<count).map { _ in
+            let name = (0..<Int.random(in: 0...500, using: &random)).map { _ in
+                [0x61, 0, 255].randomElement(using: &random) ?? UInt8(0)
+            }
+            let resource = AccessRules.Resource.allCases.randomElement(using: &random) ?? .keys
+            return AccessRules.Scope(resource: resource, name: name, isPrefix: Bool.random(using: &random))
+        }
+        let rules = AccessRules(read: Array(scopes.prefix(count / 3)), write: Array(scopes.dropFirst(count / 3)))
+        let stored = try #require(rules.packed)
+        #expect(stored.scopeCount <= AccessRules.maximumStoredScopes && (stored == rules) == (count <= 64))
+        #expect(stored.byteCount == rules.byteCount)
+        let command = Command(.token(Self.create("a", Self.secret(1), rules)))
+        #expect(command.encode() == Command(.token(Self.create("a", Self.secret(1), stored))).encode())
+        #expect(try Command.decode(command.encode()) == command)
+    }
+
+    @Test("a rule that only resembles a packed one stays as it is")
+    func resemblingPacked() {
+        let rules = AccessRules(read: [.init(resource: .leases, name: [255, 0, 1, 1, 1, 0], isPrefix: false)])
+        #expect(rules.unpacked == rules)
     }
 
     @Test("an open cluster that never had tokens has none of their bytes in its snapshot")

@@ -1,6 +1,7 @@
 """Which texts are tokens, and which only look like one."""
 
 from testbed.support.callers import api, refusal
+from testbed.support.nodes import start
 from testbed.support.tokens import Token, new_caller, operator_token
 from testbed.support.waiting import eventually
 
@@ -68,3 +69,17 @@ def test_a_cluster_without_tokens_stays_closed_until_it_is_opened(node, admin, s
     assert listed["closed"] is True and listed["tokens"] == []
     assert operator.ask("DELETE", "/v1/tokens?confirm=open").status == 200
     assert list_keys(stranger).status == 200
+
+
+def test_a_token_has_up_to_128_rules(node, admin):
+    rules = [f"kv/app{number}/*" for number in range(129)]
+    assert "at most 128 rules" in Token().create("many", admin, write=rules).json()["error"]
+    assert "63 KiB" in Token().create("long", admin, write=[f"kv/{n:01000}" for n in range(70)]).json()["error"]
+    user = new_caller(admin, "user", read=rules[:8], write=rules[8:128])
+    for _ in range(2):
+        assert [user.put(f"app{number}/key", "value").status // 100 for number in (7, 8, 127, 128)] == [4, 2, 2, 4]
+        assert user.get("app7/key").status == 404
+        listed = admin.ask("GET", "/v1/tokens").json()["tokens"]
+        assert [each["read"] + each["write"] for each in listed if each["name"] == "user"] == [rules[:128]]
+        node.stop()
+        start(node)

@@ -5,6 +5,7 @@ from testbed.cluster import Cluster
 from testbed.support.callers import api, peer
 from testbed.support.commands import output_of
 from testbed.support.healing import until_served
+from testbed.support.tokens import Token, require_tokens
 from testbed.support.waiting import eventually, wait_voters
 from testbed.timings import HANG_SECONDS
 
@@ -49,3 +50,19 @@ def test_the_last_release_opens_a_directory_with_a_conflict(plan, old, programs,
     assert until_served(api(second).get, "key").text == "value"
     cluster.restart(second, programs.raftd, HANG_SECONDS)
     eventually("the outdated file to go", lambda: not (second.directory / "conflicts").exists())
+
+
+def test_a_token_with_more_than_64_rules_needs_the_upgrade_and_survives_a_rollback(plan, old, programs, old_cluster):
+    cluster = old_cluster()
+    first, *_, last = cluster.nodes
+    admin = require_tokens(first)
+    token = Token()
+    rules = [f"kv/app{number}/*" for number in range(112)]
+    cluster.restart(first, programs.raftd, HANG_SECONDS)
+    eventually("the rejection", lambda: "needs release 0.11" in token.create("user", admin, write=rules).text)
+    for node in cluster.nodes[1:]:
+        cluster.restart(node, programs.raftd, HANG_SECONDS)
+    eventually("the token", lambda: token.create("user", admin, write=rules).status < 300)
+    for binary, status in [(old.raftd, 403), (programs.raftd, 201)]:
+        cluster.restart(last, binary, HANG_SECONDS)
+        assert until_served(lambda key: api(last, token.text).put(key, "value"), "app111/key").status == status

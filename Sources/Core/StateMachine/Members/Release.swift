@@ -59,6 +59,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know a leave with a member's number, and the withdrawal of an operator's request.
     public static let withWithdrawals = Release(0, 11)
 
+    /// The first whose nodes honor a token with more than ``AccessRules/maximumStoredScopes`` scopes.
+    public static let withPackedRules = Release(0, 11)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.

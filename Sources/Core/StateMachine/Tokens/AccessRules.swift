@@ -2,8 +2,10 @@ import Bytes
 
 /// The rights of the bearer of a token.
 public struct AccessRules: Sendable, Equatable {
-    /// The most scopes that the rules of one token have.
-    public static let maximumScopes = 64
+    /// The most scopes that the rules of one token have. Those beyond ``maximumStoredScopes`` are stored packed.
+    public static let maximumScopes = 128
+    /// The most scopes that the disk format holds.
+    public static let maximumStoredScopes = 64
 
     /// The kinds of things that rules are about, described as rules name them.
     public enum Resource: UInt8, Sendable, CaseIterable, CustomStringConvertible {
@@ -98,7 +100,10 @@ public struct AccessRules: Sendable, Equatable {
     }
 
     /// About how many bytes they take.
-    var byteCount: Int { (read + write).reduce(32) { $0 + $1.name.count + 48 } }
+    var byteCount: Int {
+        let stored = packed ?? self
+        return (stored.read + stored.write).reduce(32) { $0 + $1.name.count + 48 }
+    }
 }
 
 // The bytes of rules. A length and a count is a varint.
@@ -107,32 +112,41 @@ public struct AccessRules: Sendable, Equatable {
 //     metrics         u8   0 or 1
 //     read, write          n, n × scope; at most 64 together
 //       scope              kind u8 (1: keys, 2: sessions, 3: heaps, 4: leases), prefix u8 (0 or 1), name (length, at most 1024 bytes)
+//
+// AccessRules+Packing.swift has the form of more scopes.
 extension AccessRules: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
+        guard let stored = packed else { preconditionFailure("the names of \(scopeCount) scopes cannot be stored") }
         writer.append(flag: isAdministrator)
         writer.append(flag: readsMetrics)
-        for scopes in [read, write] {
-            writer.appendVarint(UInt64(scopes.count))
-            for scope in scopes {
-                writer.append(scope.resource.rawValue)
-                writer.append(flag: scope.isPrefix)
-                writer.appendLengthPrefixed(scope.name)
-            }
-        }
+        writer.append(scopes: stored.read)
+        writer.append(scopes: stored.write)
     }
 
     init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
         self.init(isAdministrator: try reader.readFlag(), readsMetrics: try reader.readFlag())
         read = try reader.readScopes()
         write = try reader.readScopes()
-        guard read.count + write.count <= AccessRules.maximumScopes else {
-            throw .malformed("rules have \(read.count + write.count) scopes, more than \(AccessRules.maximumScopes)")
+        guard scopeCount <= AccessRules.maximumStoredScopes else {
+            throw .malformed("rules have \(scopeCount) scopes, more than \(AccessRules.maximumStoredScopes)")
+        }
+        self = unpacked
+    }
+}
+
+extension ByteWriter {
+    mutating func append(scopes: some Collection<AccessRules.Scope>) {
+        appendVarint(UInt64(scopes.count))
+        for scope in scopes {
+            append(scope.resource.rawValue)
+            append(flag: scope.isPrefix)
+            appendLengthPrefixed(scope.name)
         }
     }
 }
 
 extension ByteReader {
-    fileprivate mutating func readScopes() throws(Failure) -> [AccessRules.Scope] {
+    mutating func readScopes() throws(Failure) -> [AccessRules.Scope] {
         var scopes: [AccessRules.Scope] = []
         for _ in 0..<(try readCount(minimumSize: 3)) {
             let kind = try readUInt8()

@@ -14,11 +14,16 @@ extension AccessRules {
             if text == AccessRules.metrics { readsMetrics = true } else { self.read += try Scope.scopes(text) }
         }
         for text in write { self.write += try Scope.scopes(text) }
-        let count: Int = self.read.count + self.write.count
-        guard count <= Self.maximumScopes else {
+        guard scopeCount <= Self.maximumScopes else {
             throw .badRequest(
                 "invalid_rule",
-                "a token may have at most \(Self.maximumScopes) rules, not \(count) (`*` counts as \(Resource.allCases.count)): combine names under a prefix, such as kv/app/*"
+                "a token may have at most \(Self.maximumScopes) rules, not \(scopeCount) (`*` counts as \(Resource.allCases.count)): combine names under a prefix, such as kv/app/*"
+            )
+        }
+        guard packed != nil else {
+            throw .badRequest(
+                "invalid_rule",
+                "the names of more than \(Self.maximumStoredScopes) rules must fit into 63 KiB together: use fewer rules"
             )
         }
     }
