@@ -21,6 +21,11 @@ extension Raft {
         return progress.first { $0.number == transfer.target }.map { $0.ackedRound >= transfer.round } ?? false
     }
 
+    /// True while a leader should append nothing, so that its successor has its whole log: during a handover, and from
+    /// the entry that removes it on. A successor that lacks a later entry could lose the election.
+    @inline(__always)
+    public var defersProposals: Bool { isHandingOver || isLeader && !isVoter }
+
     /// The best target for a transfer: of the members that may lead, the one with the most entries; `nil` if there is none.
     public func bestTransferee(now: Instant) -> Member.Number? {
         transferees(now: now).max { $0.matchIndex < $1.matchIndex }?.number

@@ -99,8 +99,8 @@ extension Replica {
         return !raft.configuration.members.contains { stateMachine.mayMisread($0, release) }
     }
 
-    /// True if the log may get every operation of release 0.3.
-    public var isUpgraded: Bool { mayLog(.withTokens) }
+    /// True if the log may get every operation of release 0.3. After an upgrade entry, no older release can join.
+    public var isUpgraded: Bool { stateMachine.logContents >= .upgrades || mayLog(.withTokens) }
 
     /// True if the log may get operations of this format. Each operation waits for its own format only, so a
     /// half-upgraded cluster keeps serving everything that its older members know.
@@ -113,6 +113,9 @@ extension Replica {
 
     /// The reason why an operation must wait for an upgrade of other members; `nil` for one that all of them know.
     func upgradeRefusal(of operation: Operation) -> String? {
+        if case .token(.create(_, _, let rules, _, _)) = operation, rules.needsPacking, !mayLog(.withPackedRules) {
+            return "the token has more than \(AccessRules.maximumStoredScopes) rules: \(upgradeNeed(.withPackedRules))"
+        }
         let format = operation.requiredFormat
         // The upgrade entry enables its format; `driveUpgrade` has checked every member's directory.
         let isPermitted = if case .upgrade = operation { isUpgraded } else { mayLog(format: format) }

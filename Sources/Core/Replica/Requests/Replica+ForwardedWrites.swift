@@ -7,7 +7,7 @@ extension Replica {
     /// Appends the commands that other nodes have forwarded, in the turn in which they arrive.
     func proposeForwarded(now: Instant, wallClock: UInt64) {
         // The next leader is known soon: the commands wait for it.
-        guard !raft.isHandingOver else { return }
+        guard !raft.defersProposals else { return }
         guard !forwards.arrived.isEmpty else { return }
         let arrived = forwards.arrived
         forwards.arrived.removeAll(keepingCapacity: true)
