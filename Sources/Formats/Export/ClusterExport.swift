@@ -59,9 +59,9 @@ public struct ClusterExport {
             guard response.status == .ok else { throw response.failure }
             let record = KeyRecord(key: file.record.key, value: response.body)
             guard let current = StoredFile(record) else { return try writer.add(record) }
-            guard current.heap != file.heap else { return writer.omit(file, because: failure.reason) }
+            guard current.heap != file.heap else { return try writer.omit(file, because: failure.reason) }
             guard attempt < Self.maximumAttempts else {
-                return writer.omit(file, because: "it was replaced during each read. Export it from a backup")
+                return try writer.omit(file, because: "it was replaced during each read. Export it from a backup")
             }
             try export(current, download, attempt: attempt + 1)
         }

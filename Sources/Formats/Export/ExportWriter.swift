@@ -70,6 +70,10 @@ public final class ExportWriter {
 
     func add(_ key: KeyRecord) throws {
         if let file = StoredFile(key) { return files.append(file) }
+        try write(key)
+    }
+
+    private func write(_ key: KeyRecord) throws {
         key.write(to: &ready)
         totals.keys += 1
         if key.marksThreadLog { threadMarkers += 1 }
@@ -109,7 +113,9 @@ public final class ExportWriter {
         try writeEntries()
     }
 
-    public func omit(_ file: StoredFile, because reason: String) {
+    /// For a file whose heap cannot be read. Outside the clients' folders, its key is an ordinary one.
+    public func omit(_ file: StoredFile, because reason: String) throws {
+        guard file.isInClientFolder else { return try write(file.record) }
         omit("the file \(file.record.key.shown): \(reason)")
     }
 

@@ -25,7 +25,7 @@ final class KeyImport: ImportTask {
         self.line = line
         replaced = policy.replaced
         isDryRun = policy.isDryRun
-        uncheckedFile = StoredFile(record)
+        uncheckedFile = StoredFile(record).flatMap { $0.isInClientFolder ? $0 : nil }
         if isDryRun { step = .compare }
         guard !Key.isText(record.key) || record.key.count > Key.maximumCount else { return }
         if isDryRun { outcome = .imported } else { useEtcd() }

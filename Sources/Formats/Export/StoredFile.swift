@@ -26,6 +26,11 @@ public struct StoredFile {
         heap = "\(Self.stem(of: record.key))/@file-\(String(decoding: id, as: UTF8.self))"
     }
 
+    /// False for a key that no client reads as a file. An import can move a file there, and a value can resemble one.
+    var isInClientFolder: Bool {
+        record.key.starts(with: "langgraph/store/".utf8) || record.key.firstRange(of: "/@artifacts/".utf8) != nil
+    }
+
     /// The key that tells clients to delete the heap unless it is in use; `nil` where no client looks for one.
     var marker: String? {
         for layout in Self.layouts {

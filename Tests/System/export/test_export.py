@@ -150,6 +150,18 @@ def test_selection(raftctl, tmp_path):
     assert "exists" in raftctl("export", "backup", status=1).errors
 
 
+def test_a_value_that_resembles_a_file_is_a_file_only_where_clients_keep_them(raftctl, node):
+    value = json.dumps({"stored in a heap: upgrade the raftd client to 0.10": "0" * 32}, separators=(",", ":"))
+    names = ["@artifacts", "documents/ada", "documents/langgraph/store/ada"]
+    records = [record for name in names for record in key(name, value)]
+    raftctl.load(records)
+    raftctl("backup", "backup")
+    assert raftctl.records() == raftctl.records("--from", "backup") == records
+    for name in ("langgraph/store/item", "adk/app/@artifacts/item"):
+        raftctl("put", name, value)
+        assert f'the file "{name}"' in raftctl("export", status=1).errors
+
+
 @pytest.mark.extended
 def test_a_damaged_backup_gives_its_intact_logs_and_names_the_other(raftctl, tmp_path):
     first, damaged, last = (log(name, *[name * 100_000] * count) for name, count in [("a", 1), ("b", 30), ("c", 1)])

@@ -67,13 +67,13 @@ enum ExportedBackup {
         do {
             heaps = try BackupHeaps(writer.files.map(\.heap), of: self)
         } catch let failure as ToolFailure {
-            return writer.files.forEach { writer.omit($0, because: failure.message) }
+            return try writer.files.forEach { try writer.omit($0, because: failure.message) }
         } catch let failure as BackupFailure {
-            return writer.files.forEach { writer.omit($0, because: "\(failure)") }
+            return try writer.files.forEach { try writer.omit($0, because: "\(failure)") }
         }
         for file in writer.files {
             if let failure = heaps.failure(of: file.heap) {
-                writer.omit(file, because: failure.message)
+                try writer.omit(file, because: failure.message)
             } else {
                 try writer.add(file, from: heaps.read)
             }
