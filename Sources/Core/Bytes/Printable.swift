@@ -10,7 +10,12 @@ public enum Printable {
     public static func text(_ text: String) -> String {
         let isPlain = text.unicodeScalars.allSatisfy { $0 != " " && isVisible($0) }
         if isPlain && !text.isEmpty { return text }
-        return "'\(text.unicodeScalars.map { isVisible($0) ? String($0) : $0.escaped(asASCII: true) }.joined())'"
+        return "'\(line(text))'"
+    }
+
+    /// `text` with its control characters escaped.
+    public static func line(_ text: String) -> String {
+        text.unicodeScalars.map { isVisible($0) ? String($0) : $0.escaped(asASCII: true) }.joined()
     }
 
     /// The longest prefix of whole Unicode scalars that has at most `limit` bytes of UTF-8.

@@ -1,3 +1,4 @@
+import Bytes
 @preconcurrency import Glibc
 
 /// Writes results to stdout and errors to stderr.
@@ -13,8 +14,8 @@ public enum Console {
         if code != 0 { answerIsLost(because: code) }
     }
 
-    /// Writes an error as one line to stderr.
-    public static func complain(_ line: String) { note("\(line)\n") }
+    /// Writes an error as one line to stderr. It escapes control characters, since errors quote text from the cluster.
+    public static func complain(_ line: String) { note("\(Printable.line(line))\n") }
 
     /// Writes text to stderr, as it is.
     public static func note(_ text: String) {

@@ -33,12 +33,9 @@ struct PurgeDataCommand: ClusterCommand {
         if cluster.output == .json { Console.say(JSONValue.object(status).text) }
         if cluster.output == .table { Self.listRemovedDisks(in: status) }
         guard status["done"]?.bool == true else {
-            throw ToolFailure(
-                """
-                the purge is not complete on these members:
-                \(Self.pending(status).map { "  " + Self.line($0) }.joined(separator: "\n"))
-                They finish by themselves once the cause is gone; raftctl status lists them until then
-                """)
+            Console.complain("the purge is not complete on these members:")
+            for member in Self.pending(status) { Console.complain("  \(Self.line(member))") }
+            throw ToolFailure("They finish by themselves once the cause is gone; raftctl status lists them until then")
         }
         guard cluster.output == .table else { return }
         let members = ShownText.count(status["members"]?.array?.count ?? 0, "member")

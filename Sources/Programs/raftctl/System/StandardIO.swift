@@ -128,7 +128,7 @@ enum StandardIO {
             line.first?.isNumber != true || Moment.now - progressTime.load(ordering: .relaxed) >= 100_000_000
         guard isDue, isatty(STDERR_FILENO) == 1 else { return }
         progressTime.store(Moment.now, ordering: .relaxed)
-        Console.note("\r\u{1B}[K\(line)")
+        Console.note("\r\u{1B}[K\(Printable.line(line))")
     }
 
     static func endProgress() {
