@@ -62,6 +62,13 @@ def test_a_directory_in_use_names_its_holder(programs, node):
     assert f"{node.data}/sessions is in use by " in message and str(node.process.pid) in message
 
 
+def test_a_second_member_in_one_directory_is_told_to_take_its_own_id(programs, member):
+    client_port, cluster_port = free_ports(2)
+    ports = ["--http-port", client_port, "--cluster-host", "127.0.0.1", "--cluster-port", cluster_port]
+    status, message = run(programs.raftd, *ports, "--node-id", member.node_id, "--data-dir", member.data)
+    assert status == 1 and "is in use by " in message and "--node-id" in message and "/mcp" not in message
+
+
 def test_a_node_does_not_start_empty_inside_the_directory_of_another(programs, node):
     own = node.data / "sessions"
     status, message = run(programs.raftd, "--http-port", *free_ports(1), "--data-dir", own)

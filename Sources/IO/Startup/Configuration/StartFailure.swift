@@ -66,7 +66,7 @@ extension DirectoryLock {
     /// - Parameter waitMilliseconds: how long to wait for another process to release the lock.
     /// - Throws: if another process holds it; exit 1.
     static func atStart(
-        directory: String, root: OpenFile, waitMilliseconds: UInt64
+        directory: String, root: OpenFile, waitMilliseconds: UInt64, remedy: String
     ) throws(StartFailure) -> DirectoryLock {
         do throws(Failure) {
             return try DirectoryLock(directory: directory, root: root, waitMilliseconds: waitMilliseconds)
@@ -74,11 +74,7 @@ extension DirectoryLock {
             switch error {
             case .disk(let failure): throw failure.startFailure
             case .held(let holder):
-                throw StartFailure(
-                    """
-                    \(directory) is in use by \(holder): stop it, or share one node over HTTP: start a single raftd --http-port PORT \
-                    and point clients at http://HOST:PORT/mcp
-                    """)
+                throw StartFailure("\(directory) is in use by \(holder): \(remedy)")
             }
         }
     }

@@ -46,8 +46,13 @@ public final class DataDirectory {
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
         let usualWait: UInt64 = isMember ? 100 : 5000
+        let alternative =
+            isMember
+            ? "give this node its own --node-id"
+            : "share one node over HTTP: start a single raftd --http-port PORT and point clients at http://HOST:PORT/mcp"
         lock = try DirectoryLock.atStart(
-            directory: path, root: folder.root, waitMilliseconds: lockWaitMilliseconds ?? usualWait)
+            directory: path, root: folder.root, waitMilliseconds: lockWaitMilliseconds ?? usualWait,
+            remedy: "stop it, or \(alternative)")
         let (modes, place) = try DiskFailure.atStart { () throws(DiskFailure) in
             try folder.makeFolders()
             return try (folder.tighten(), folder.placeWarnings())

@@ -30,7 +30,7 @@ public struct ForcedRecovery {
         let root = try DiskFailure.atStart { () throws(DiskFailure) in
             try OpenFile(path, fullPath: path, flags: O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
         }
-        let lock = try DirectoryLock.atStart(directory: path, root: root, waitMilliseconds: 0)
+        let lock = try DirectoryLock.atStart(directory: path, root: root, waitMilliseconds: 0, remedy: "stop it")
         let survivor = try Survivor(path: path, nodeID: options.nodeID)
         let address = try address(of: survivor)
         describe(survivor, address)
