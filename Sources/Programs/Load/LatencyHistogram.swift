@@ -22,6 +22,9 @@ public struct LatencyHistogram {
         return max
     }
 
+    /// The highest latency of the same bucket.
+    static func rounded(_ nanoseconds: UInt64) -> UInt64 { upperBound(of: bucket(of: nanoseconds)) }
+
     private static func bucket(of value: UInt64) -> Int {
         let shift = Swift.max(0, 63 - stepBits - value.leadingZeroBitCount)
         return shift << stepBits + Int(value >> UInt64(shift))

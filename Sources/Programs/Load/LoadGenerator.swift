@@ -1,19 +1,41 @@
 import Bytes
 import HTTP
 public import Reactor
-public import Transport
+import Transport
 
 /// Runs a workload over kept-alive connections, one operation at a time on each, distributed evenly over the nodes.
 public final class LoadGenerator {
+    /// One request of an operation, through all its attempts.
+    private struct Call {
+        let request: LoadRequest
+        let connection: Int
+        /// The start of the request's latency.
+        let readyAt: UInt64
+        /// The start of its operation's latency.
+        let dueAt: UInt64
+        /// The time of its first attempt.
+        var sentAt: UInt64 = 0
+        var retries = 0
+    }
+
+    /// The time limit of a request, and the time after which it is not retried.
+    private static let timeoutMilliseconds: UInt64 = 10_000
+    /// The pause after a request has failed at every node.
+    private static let backoffNanoseconds: UInt64 = 20_000_000
+
+    /// Called after each failed attempt, which may mean that the members have changed.
+    public var onFailure: () -> Void = {}
     private let loop: EventLoop
     private let plan: LoadPlan
     private let workload: any Workload
-    private let connections: [HTTPClient]
+    private var connections: LoadConnections
     private let onProgress: (String) -> Void
     public private(set) var result = LoadResult()
 
     /// A queue, so that a low rate reaches every node too.
     private var idle: ArraySlice<Int>
+    /// The calls that wait for their next attempt, the earliest first.
+    private var paused: [(call: Call, until: UInt64)] = []
     private var lastWriteAt: UInt64 = 0
     /// The seconds in a row in which no request has succeeded.
     private var failedSeconds: Int = 0
@@ -24,24 +46,23 @@ public final class LoadGenerator {
     private var progress: Timer?
     private var lastCount = 0
 
-    /// - Parameters:
-    ///   - connections: each must allow one request at a time. They are closed after the run.
-    ///   - onProgress: called with one line every second.
-    public init(
-        on loop: EventLoop, connections: [HTTPClient], plan: LoadPlan, workload: any Workload,
-        onProgress: @escaping (String) -> Void
-    ) {
+    /// - Parameter onProgress: called with one line every second.
+    public init(on loop: EventLoop, plan: LoadPlan, workload: any Workload, onProgress: @escaping (String) -> Void) {
         self.loop = loop
         self.plan = plan
         self.workload = workload
-        self.connections = connections
         self.onProgress = onProgress
-        idle = ArraySlice(connections.indices)
+        connections = LoadConnections(count: plan.connections)
+        idle = ArraySlice(0..<plan.connections)
     }
 
-    /// Runs the load until all requests are answered.
-    public func run(recordingGaps: Bool) {
+    /// Sets the nodes that receive further requests. It must precede ``start(recordingGaps:)``.
+    public func distribute(over destinations: [LoadDestination]) { connections.distribute(over: destinations) }
+
+    /// The load runs while the loop does, and stops the loop once all requests are answered.
+    public func start(recordingGaps: Bool) {
         result.gaps = recordingGaps ? [] : nil
+        result.intervals = recordingGaps ? [] : nil
         result.startedAt = loop.nowNanoseconds
         endsAt = result.startedAt + UInt64(plan.durationSeconds) * 1_000_000_000
         let pacer = Timer(on: loop) { [unowned self] in sendDue() }
@@ -50,28 +71,28 @@ public final class LoadGenerator {
         let progress = Timer(on: loop) { [unowned self] in endSecond() }
         progress.start(afterMilliseconds: 1_000, repeatingMilliseconds: 1_000)
         self.progress = progress
-        // A late response to an earlier request of the caller stops the loop too.
-        while self.pacer != nil { loop.run() }
-        for connection in connections { connection.close() }
     }
+
+    public var isRunning: Bool { pacer != nil }
 
     /// Begins no further operation.
     public func stop() { endsAt = min(endsAt, loop.nowNanoseconds) }
 
-    /// The number of operations that have begun.
-    public var begunCount: Int { nextSequence }
+    /// The IDs of the nodes that have received requests.
+    public var loaded: [String] { connections.loaded }
 
     private var isOver: Bool { nextSequence >= plan.count || loop.nowNanoseconds >= endsAt }
 
     /// Sends the requests that are due on idle connections. If there is none, the waiting time counts as latency.
     private func sendDue() {
         sampleBacklog()
+        while let first = paused.first, first.until <= loop.nowNanoseconds { attempt(paused.removeFirst().call) }
         while !isOver, let connection = idle.first {
             let due = dueTime(of: nextSequence)
             guard due <= loop.nowNanoseconds else { return }
             idle.removeFirst()
             outstanding += 1
-            send(workload.begin(nextSequence), readyAt: due, dueAt: due, on: connection)
+            send(Call(request: workload.begin(nextSequence), connection: connection, readyAt: due, dueAt: due))
             nextSequence += 1
         }
         if isOver, outstanding == 0 { finish() }
@@ -92,27 +113,54 @@ public final class LoadGenerator {
         }
     }
 
-    /// - Parameters:
-    ///   - ready: the start of the request's latency.
-    ///   - due: the start of its operation's latency.
-    private func send(_ request: LoadRequest, readyAt ready: UInt64, dueAt due: UInt64, on connection: Int) {
+    private func send(_ new: Call) {
+        var call = new
+        call.sentAt = loop.nowNanoseconds
         result.sent += 1
-        connections[connection].send(request.http, timeoutMilliseconds: 10_000) { [unowned self] answer in
+        attempt(call)
+    }
+
+    private func attempt(_ call: Call) {
+        var http = call.request.http
+        if let prefix = plan.idempotencyPrefix, call.request.isWrite {
+            http.headers.append(HTTPHeader("Idempotency-Key", "\(prefix)\(call.request.sequence)"))
+        }
+        connections.client(call.connection).send(http, timeoutMilliseconds: Self.timeoutMilliseconds) {
+            [unowned self] answer in
             sampleBacklog()
             let now = loop.nowNanoseconds
-            switch evaluate(request, after: answer) {
+            switch evaluate(call.request, after: answer) {
             case .continues(let next):
-                recordSuccess(of: request, latency: now - ready)
-                return send(next, readyAt: now, dueAt: due, on: connection)
+                recordSuccess(of: call.request, latency: now - call.readyAt)
+                return send(Call(request: next, connection: call.connection, readyAt: now, dueAt: call.dueAt))
             case .completed:
-                recordSuccess(of: request, latency: now - ready)
-                result.operations.record(now - due)
-            case .failed(let kind): result.errors[kind, default: 0] += 1
+                recordSuccess(of: call.request, latency: now - call.readyAt)
+                result.recordOperation(latency: now - call.dueAt, at: now)
+            case .failed(let kind):
+                onFailure()
+                let isRetried = mayRetry(call, after: answer)
+                result.recordFailure(kind, isRetried: isRetried, at: now)
+                if isRetried { return retry(call) }
             }
             outstanding -= 1
-            idle.append(connection)
+            idle.append(call.connection)
             sendDue()
         }
+    }
+
+    private func mayRetry(_ call: Call, after answer: Result<HTTPClientResponse, HTTPClientError>) -> Bool {
+        guard plan.idempotencyPrefix != nil, loop.nowNanoseconds - call.sentAt < Self.timeoutMilliseconds * 1_000_000
+        else { return false }
+        guard case .success(let response) = answer else { return true }
+        return [.serviceUnavailable, .gatewayTimeout].contains(response.status)
+    }
+
+    private func retry(_ failed: Call) {
+        var call = failed
+        call.retries += 1
+        connections.failOver(call.connection)
+        guard call.retries % connections.destinationCount == 0 else { return attempt(call) }
+        paused.append((call, loop.nowNanoseconds + Self.backoffNanoseconds))
     }
 
     private func evaluate(
@@ -181,6 +229,7 @@ public final class LoadGenerator {
         endGap()
         pacer.take()?.close()
         progress?.close()
+        connections.close()
         loop.stop()
     }
 }

@@ -10,6 +10,8 @@ public struct LoadPlan {
     /// The number of keys or session logs.
     public let items: Int
     public let valueSize: Int
+    /// The start of this run's idempotency keys; `nil` unless failed requests are retried.
+    public var idempotencyPrefix: String?
 
     public static let prefix = "bench/"
     /// A run of a given count ends after this long without a successful request.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import Console
+import Glibc
 import HTTP
 import Load
 import Reactor
@@ -19,6 +20,9 @@ struct BenchCommand: ClusterCommand {
             The workloads puts and mixed write the keys bench/00000000 and up, and skip one that holds other data. \
             In the workload sessions, each turn appends a step with heap tags to a session log, and reads the log's \
             last five entries. --rate and --count then count turns. Each run has new logs and heaps under bench/run-.
+
+            A node that joins during the run gets a share of the load, and one that leaves loses its share. The check \
+            covers the members at the end. SIGUSR1 ends the load early, and the check follows.
 
             The data stays unless you give --cleanup. A run that fills the cluster stops, and deletes what it has written.
 
@@ -64,6 +68,10 @@ struct BenchCommand: ClusterCommand {
     @Option(help: ArgumentHelp("The nodes that receive the load.", valueName: "all|leader|followers"))
     var to = LoadTarget.all
 
+    @Flag(
+        help: "Retry a lost connection, 503 or 504 at the next node for up to 10 s. Writes get an Idempotency-Key.")
+    var retry = false
+
     @Flag(help: "Skip the final verification of every node.")
     var skipCheck = false
 
@@ -76,7 +84,7 @@ struct BenchCommand: ClusterCommand {
     @Flag(help: "With --output json, add the acknowledged writes and the backlog of each 100 ms.")
     var timeline: Bool = false
 
-    /// For `scripts/loadtest`: adds ``LoadResult/gaps`` and the start time to the JSON output.
+    /// For `scripts/loadtest`: adds ``LoadResult/gaps``, ``LoadResult/intervals`` and the start time to the JSON output.
     @Flag(help: .private)
     var gaps: Bool = false
 
@@ -109,28 +117,21 @@ struct BenchCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
+        let plan = makePlan()
         let data: any BenchData =
             kind == .sessions ? BenchSessions(client: client, plan: plan) : BenchKeys(client: client, plan: plan)
         guard count != 0 else { return try cleanUp(data) }
         let nodes = client.nodes
-        let found = BenchNodes.currentMembers(among: try client.members())
-        let members = try BenchNodes(found, nodes)
-        let targets = try targets(among: members, nodes.access)
-        // The cleanup must survive the loss of the node in --endpoints.
-        try client.learnEndpoints()
-        let load = try data.prepare()
+        let members = try BenchMembers(client, target: to, endpoints: "\(cluster.endpoints)")
         let generator = LoadGenerator(
-            on: nodes.loop,
-            connections: (0..<connections).map {
-                nodes.client(at: targets[$0 % targets.count].endpoint) { $0.maxInFlight = 1 }
-            }, plan: plan, workload: load, onProgress: StandardIO.progress)
+            on: nodes.loop, plan: plan, workload: try data.prepare(), onProgress: StandardIO.progress)
         let interruption = try Interruption(on: nodes.loop, onSignal: generator.stop)
         defer { interruption.end() }
-        let monitor = LeaderMonitor(nodes, addresses: found.filter { $0.status != nil }.map(\.endpoint))
-        monitor.start()
-        generator.run(recordingGaps: gaps)
+        let earlyEnd = try SignalWatcher(on: nodes.loop, signal: SIGUSR1, generator.stop)
+        defer { earlyEnd.close() }
+        members.run(generator, recordingGaps: gaps)
         var result = generator.result
-        result.leaderChanges = monitor.stop()
+        result.leaderChanges = members.monitor.leaderChanges
 
         // A full cluster rejects the writes of applications, so it does not wait for the check.
         let isFull = result.spaceError != nil
@@ -146,7 +147,7 @@ struct BenchCommand: ClusterCommand {
 
         let report = BenchReport(
             workload: kind, plan: plan, result: result, check: check,
-            loaded: targets.prefix(min(connections, generator.begunCount)).map(\.id), data: data,
+            loaded: generator.loaded, data: data,
             isInterrupted: interruption.isReceived, showsTimeline: timeline)
         StandardIO.endProgress()
         Console.say(cluster.output == .json ? report.json : report.text)
@@ -156,32 +157,19 @@ struct BenchCommand: ClusterCommand {
 
     private var kind: WorkloadKind { workload ?? (reads.value > 0 ? .mixed : .puts) }
 
-    private var plan: LoadPlan {
-        LoadPlan(
+    private func makePlan() -> LoadPlan {
+        var plan = LoadPlan(
             connections: connections, rate: rate, readPercent: reads.given ?? (kind == .mixed ? 80 : 0),
             count: count ?? Int.max, durationSeconds: count == nil ? Int(duration.seconds) : 86_400,
             items: kind == .sessions ? sessions.value : keys.value, valueSize: valueSize)
-    }
-
-    /// The addresses that receive the load. Warns of each member that is unreachable.
-    private func targets(among members: BenchNodes, _ access: Access) throws(ToolFailure) -> [AdvertisedAddress] {
-        let balanced: [AdvertisedAddress] = to == .all ? members.balanced : []
-        let action: String = balanced.isEmpty ? "load or check" : "check"
-        for member in members.unreachable { Console.complain("warning: cannot \(action) \(member)") }
-        let selected = members.reachable.filter { to.includes(role: $0.role) }.map(\.address) + balanced
-        let permitted = try access.permitted(selected.map(\.endpoint))
-        guard !permitted.isEmpty else {
-            throw ToolFailure(
-                "no node to benchmark: no node at \(cluster.endpoints) has a reachable client port and matches --to \(to.rawValue)",
-                ToolExit.unavailable)
-        }
-        return selected.filter { permitted.contains($0.endpoint) }
+        if retry { plan.idempotencyPrefix = "\(Hex.encode(UInt64.random(in: 0 ... .max)))-" }
+        return plan
     }
 
     private func problems(of result: LoadResult) -> [String] {
         if let reason = result.spaceError {
-            let options = kind == .sessions ? "--duration, --count" : "--keys"
-            return ["the run stopped because the cluster is full (\(reason)). Lower \(options) or --value-size"]
+            let items = kind == .sessions ? "steps" : "keys"
+            return ["the run stopped because the cluster is full (\(reason)). Lower --value-size, or write fewer \(items)"]
         }
         if result.isAbandoned {
             return ["the run stopped because no request succeeded for \(LoadPlan.outageSeconds) s: see the errors"]

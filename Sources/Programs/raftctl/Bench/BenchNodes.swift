@@ -1,23 +1,27 @@
 import ArgumentParser
+import Bytes
 
 /// The members of a cluster, each with a client address at which that very node has answered.
 struct BenchNodes {
     struct Node {
         let address: AdvertisedAddress
         let role: String
+        let isReady: Bool
+
+        init(_ address: AdvertisedAddress, _ status: NodeStatus) {
+            self.address = address
+            role = status.role
+            isReady = status.document["not_ready"]?.string == nil
+        }
+
+        var id: String { address.id }
     }
 
     private(set) var reachable: [Node] = []
-    /// The reason for each other member.
-    private(set) var unreachable: [String] = []
+    /// The other members. The text has the ID and the reason.
+    private(set) var unreachable: [(id: String, text: String)] = []
     /// Those of the others that share their address, as that of a load balancer. They get load, but cannot be checked.
     private(set) var balanced: [AdvertisedAddress] = []
-
-    /// Omits removed nodes, and unreachable ones that only a removed node still lists.
-    static func currentMembers(among found: [FoundMember]) -> [FoundMember] {
-        let listed = found.compactMap(\.status).filter { !$0.isRemoved }.flatMap(\.memberAddresses).map(\.id)
-        return found.filter { member in member.status.map { !$0.isRemoved } ?? listed.contains { $0 == member.id } }
-    }
 
     /// - Throws: if an address leads to another cluster.
     init(_ members: [FoundMember], _ nodes: NodeClients) throws(ToolFailure) {
@@ -32,7 +36,7 @@ struct BenchNodes {
             switch result {
             case .success(let node): reachable.append(node)
             case .failure(let failure):
-                unreachable.append("\(id) (\(failure.message))")
+                unreachable.append((id, "\(id) (\(failure.message))"))
                 guard let address = member.status?.clientAddress, !address.isHostOnly else { continue }
                 let sharers: Int = members.count { $0.status?.clientAddress?.endpoint == address.endpoint }
                 if sharers > 1 { balanced.append(address) }
@@ -48,11 +52,11 @@ struct BenchNodes {
             throw address.explaining(failure)
         }
         guard case .failure(let failure) = nodes.status(at: address) else {
-            return .success(Node(address: address, role: status.role))
+            return .success(Node(address, status))
         }
         if failure.status == ToolExit.accessDenied { try nodes.access.check(address.endpoint) }
         // The endpoint itself may be a tunnel to the client port.
         guard !nodes.clientPorts(among: [endpoint], in: status).isEmpty else { return .failure(failure) }
-        return .success(Node(address: AdvertisedAddress(id: address.id, endpoint: endpoint), role: status.role))
+        return .success(Node(AdvertisedAddress(id: address.id, endpoint: endpoint), status))
     }
 }

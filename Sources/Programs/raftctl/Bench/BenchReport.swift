@@ -45,18 +45,23 @@ struct BenchReport {
         if let last = result.backlog.last, let highest = result.backlog.max() {
             lines.append(Self.row("backlog", "\(last) at the end, at most \(highest)"))
         }
-        let errors = result.errors.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
-        lines.append("errors        " + (errors.isEmpty ? "none" : errors.joined(separator: ", ")))
+        lines.append(Self.row("errors", Self.list(result.errors)))
+        if plan.idempotencyPrefix != nil { lines.append(Self.row("retries", Self.list(result.retries))) }
         lines.append("leader changes seen: \(result.leaderChanges)")
         lines.append("load sent to  \(loaded.joined(separator: ", "))")
         lines += data.tallies.map { Self.row("\($0.noun)s", $0.text(cleanupCommand: data.cleanupCommand)) }
-        if let check { lines += describe(check) }
+        if let check { lines += describe(check) + check.skipped.map { "  skipped: \($0)" } }
         if isInterrupted, check == nil { lines.append("check         skipped: the run was interrupted") }
         return lines.joined(separator: "\n")
     }
 
     private static func row(_ name: String, _ text: String) -> String {
         name + String(repeating: " ", count: 14 - name.count) + text
+    }
+
+    private static func list(_ failures: [String: Int]) -> String {
+        let kinds = failures.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
+        return kinds.isEmpty ? "none" : kinds.joined(separator: ", ")
     }
 
     private func describe(_ check: WriteCheck.Verdict) -> [String] {
@@ -102,10 +107,8 @@ struct BenchReport {
             pair("puts_per_second", perSecond(result.writes), &writer)
             pairs(of: result.writes, &writer)
         }
-        writer.key("errors")
-        writer.beginObject()
-        for (kind, count) in result.errors.sorted(by: { $0.key < $1.key }) { pair(kind, count, &writer) }
-        writer.endObject()
+        pair("errors", result.errors, &writer)
+        if plan.idempotencyPrefix != nil { pair("retries", result.retries, &writer) }
         pair("leader_changes", result.leaderChanges, &writer)
         if let check {
             for kind in data.checkedKinds { pair(kind.rawValue, check.discrepancies.count(of: kind), &writer) }
@@ -113,6 +116,7 @@ struct BenchReport {
             pair("nodes_unreachable", check.unreachable.count, &writer)
             pair("checked", .array(check.checked.map(JSONValue.string)), &writer)
             pair("not_checked", .array(check.unreachable.map(JSONValue.string)), &writer)
+            pair("skipped", .array(check.skipped.map(JSONValue.string)), &writer)
         }
         pair("loaded", .array(loaded.map(JSONValue.string)), &writer)
         for tally in data.tallies {
@@ -126,12 +130,28 @@ struct BenchReport {
             pair("started_at_ns", JSONValue(result.startedAt), &writer)
             pair("gaps_ns", .array(gaps.map { .array([JSONValue($0.lowerBound), JSONValue($0.upperBound)]) }), &writer)
         }
+        if let intervals = result.intervals { pair("intervals", .array(intervals.map(Self.document)), &writer) }
         if showsTimeline {
             pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer)
             pair("backlog", .array(result.backlog.map { JSONValue(UInt64($0)) }), &writer)
         }
         writer.endObject()
         return String(decoding: writer.bytes, as: UTF8.self)
+    }
+
+    private static func document(of interval: LoadResult.Interval) -> JSONValue {
+        let latencies = interval.latencies.sorted { $0.key < $1.key }
+        return [
+            "latencies_ns": .array(latencies.map { [JSONValue($0.key), JSONValue(UInt64($0.value))] }),
+            "failed": JSONValue(UInt64(interval.failed)), "retried": JSONValue(UInt64(interval.retried)),
+        ]
+    }
+
+    private func pair(_ name: String, _ counts: [String: Int], _ writer: inout JSONWriter) {
+        writer.key(name)
+        writer.beginObject()
+        for (kind, count) in counts.sorted(by: { $0.key < $1.key }) { pair(kind, count, &writer) }
+        writer.endObject()
     }
 
     private func pairs(of latency: LatencyHistogram, _ writer: inout JSONWriter) {

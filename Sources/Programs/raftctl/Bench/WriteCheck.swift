@@ -6,30 +6,36 @@ struct WriteCheck {
         /// The nodes that were compared, and those that could not be, each with the reason.
         var checked: [String] = []
         var unreachable: [String] = []
+        /// The nodes that have left the cluster.
+        var left: [String] = []
         var discrepancies = Discrepancies()
 
-        var isClean: Bool { discrepancies.isEmpty && unreachable.isEmpty }
+        var isClean: Bool { discrepancies.isEmpty && unreachable.isEmpty && !checked.isEmpty }
+        var skipped: [String] { left.map { "\($0) (it has left the cluster)" } }
     }
 
     private static let catchUpNanoseconds: UInt64 = 30_000_000_000
 
     let nodes: NodeClients
-    let members: BenchNodes
+    let members: BenchMembers
     let interruption: Interruption
 
     /// - Returns: `nil` if it was interrupted.
     func run(_ data: any BenchData) -> Verdict? {
-        var verdict = Verdict(unreachable: members.unreachable)
-        for address in members.reachable.map(\.address) where !interruption.isReceived {
+        guard !interruption.isReceived else { return nil }
+        let (reachable, unreachable, left) = members.toCheck()
+        var verdict = Verdict(unreachable: unreachable, left: left)
+        for address in reachable where !interruption.isReceived {
             StandardIO.progress("checking \(address.id)")
             let reader = NodeReader(nodes: nodes, endpoint: address.endpoint, interruption: interruption)
-            if let reason = wait(for: address, toApply: data.highestRevision) {
-                verdict.unreachable.append("\(address.id) (\(reason))")
-            } else if let discrepancies = data.compare(reader) {
+            let reason = wait(for: address, toApply: data.highestRevision)
+            if reason == nil, let discrepancies = data.compare(reader) {
                 verdict.discrepancies.add(discrepancies, of: address.id)
                 verdict.checked.append(address.id)
+            } else if !interruption.isReceived, members.toCheck().left.contains(address.id) {
+                verdict.left.append(address.id)
             } else {
-                verdict.unreachable.append("\(address.id) (\(address.endpoint) did not return its data)")
+                verdict.unreachable.append("\(address.id) (\(reason ?? "\(address.endpoint) did not return its data"))")
             }
         }
         return interruption.isReceived ? nil : verdict
@@ -42,6 +48,7 @@ struct WriteCheck {
             let reason: String
             switch nodes.status(at: address) {
             case .success(let status) where status.number("last_applied") >= revision: return nil
+            case .success(let status) where status.isRemoved: return "it reports that it was removed"
             case .success: reason = "it has not applied revision \(revision)"
             case .failure(let failure): reason = failure.message
             }
