@@ -3,6 +3,8 @@ import Bytes
 import Diagnostics
 import HTTP
 import Raft
+import ReplicaTypes
+import StateMachine
 import Testing
 
 @Suite struct TimelineTests {
@@ -45,7 +47,8 @@ import Testing
         func body(_ name: String, markedAt time: UInt64, cluster: String = "c") -> [UInt8] {
             var timeline = timeline(readings: 2)
             timeline.add(Timeline.Mark(electing: "n1", term: 2, at: time))
-            return TimelineDocuments.body(of: timeline, nodeID: name, clusterID: cluster)
+            return TimelineDocuments.body(
+                of: timeline, Observations(), AppliedWrites(), nodeID: name, clusterID: cluster)
         }
         let bodies: [(nodeID: String, body: [UInt8]?)] = [
             ("n1", body("n1", markedAt: 9)), ("n2", body("n2", markedAt: 7)), ("n3", nil),
@@ -56,6 +59,41 @@ import Testing
         let members = try #require(document.object?["members"]?.array)
         #expect(members.map { $0.object?["samples"]?.object != nil } == [true, true, false, false, false, false])
         #expect(document.object?["marks"]?.array?.map { $0.object?["time"]?.uint64 } == [7])
+    }
+
+    @Test func theTotalOfWritesIsThatOfTheMemberThatHasAppliedMost() throws {
+        /// Entry `index` has the time `100 * index`. Every other one is a client's.
+        func body(_ name: String, applying indexes: [ClosedRange<UInt64>]) -> (String, [UInt8]?) {
+            var applied = AppliedWrites()
+            for index in indexes.joined() {
+                let outcome: Outcome = index % 2 == 0 ? .put(revision: index, created: true) : .noted
+                applied.record(outcome, at: index, timestamp: 100 * index)
+            }
+            let timeline = timeline(readings: 2)
+            return (name, TimelineDocuments.body(of: timeline, Observations(), applied, nodeID: name, clusterID: "c"))
+        }
+        func total(_ bodies: (String, [UInt8]?)...) throws -> [[Double]?] {
+            let response = TimelineDocuments.response(merging: bodies, clusterID: "c", now: 31_000)
+            let total = try JSONParser.parse(response.body).object?["total"]?.object
+            return ["time", "writes"].map { total?[$0]?.array?.compactMap(\.double) }
+        }
+        let lagging = body("n1", applying: [1...120])
+        let restored = body("n2", applying: [1...10, 70...249])
+        #expect(try total(lagging, restored) == [[10_000, 15_000, 20_000, 25_000, 30_000], [5, 5, 5, 5, 0]])
+        #expect(try total(restored, ("n3", nil)) == [[15_000, 20_000, 25_000, 30_000], [5, 5, 5, 0]])
+        #expect(try total(body("n1", applying: [])) == [[], []])
+    }
+
+    @Test func theCountsOfWritesAreBoundedAndFollowAClockThatIsSetBack() {
+        var applied = AppliedWrites()
+        for index in 1...1_000 as ClosedRange<UInt64> {
+            applied.record(.leaseLost, at: index, timestamp: 5_000 * index)
+        }
+        #expect(applied.counts.count == 720 && applied.since == applied.counts.first?.start)
+        applied.record(.leaseLost, at: 1_001, timestamp: 4_999_000)
+        #expect(applied.counts.count == 720 && applied.counts.last?.count == 2)
+        applied.record(.leaseLost, at: 1_002, timestamp: 5_000)
+        #expect(applied.counts.map(\.start) == [5_000] && applied.since == 5_000)
     }
 
     @Test func eachChangeOfMembersIsNamed() throws {

@@ -11,6 +11,7 @@ public struct Timeline: Sendable {
         public var nanoseconds: UInt64 = 0
         public var writes: UInt64 = 0
         public var reads: UInt64 = 0
+        public var failures: UInt64 = 0
         public var requests: Histogram = Histogram()
         public var syncs: Histogram = Histogram()
         public var cpuNanoseconds: UInt64 = 0
@@ -26,7 +27,7 @@ public struct Timeline: Sendable {
         /// Of its end; Unix time in milliseconds.
         public let time: UInt64
         /// Clients' requests per second.
-        public let writes, reads: Double
+        public let writes, reads, failures: Float
         /// In seconds; `nil` if there was none.
         public let requestP99, syncP99: Double?
         /// CPU seconds per second.
@@ -36,7 +37,7 @@ public struct Timeline: Sendable {
         public let memoryBytes, connections: UInt64
     }
 
-    /// An election or a change of the members.
+    /// An election, a change of the members, or the stop or return of one.
     public struct Mark: Sendable {
         /// The same on all nodes.
         public let id: String
@@ -46,20 +47,31 @@ public struct Timeline: Sendable {
         public let member: String
         public let message: String
 
-        public init(_ change: MemberChange, at time: UInt64) {
-            id = change.id
+        public init(id: String, time: UInt64, kind: String, member: String, message: String) {
+            self.id = id
             self.time = time
-            kind = change.kind.rawValue
-            member = change.member.name
-            message = change.message
+            self.kind = kind
+            self.member = member
+            self.message = message
+        }
+
+        public init(_ change: MemberChange, at time: UInt64) {
+            self.init(
+                id: change.id, time: time, kind: change.kind.rawValue, member: change.member.name,
+                message: change.message)
         }
 
         public init(electing leader: String, term: UInt64, at time: UInt64) {
-            id = "elected-\(term)"
-            self.time = time
-            kind = "elected"
-            member = leader
-            message = "elected \(leader) as the leader of term \(term)"
+            self.init(
+                id: "elected-\(term)", time: time, kind: "elected", member: leader,
+                message: "elected \(leader) as the leader of term \(term)")
+        }
+
+        /// - Parameter process: tells the member's runs apart.
+        public init(stopping member: String, process: UInt64, at time: UInt64) {
+            self.init(
+                id: "stopped-\(member)-\(process)", time: time, kind: "stopped", member: member,
+                message: "\(member) shut down")
         }
     }
 
@@ -87,7 +99,8 @@ public struct Timeline: Sendable {
             Double(counter(reading) - min(counter(start), counter(reading))) / seconds
         }
         let sample = Sample(
-            time: reading.time, writes: rate(\.writes), reads: rate(\.reads),
+            time: reading.time, writes: Float(rate(\.writes)), reads: Float(rate(\.reads)),
+            failures: Float(rate(\.failures)),
             requestP99: reading.requests.since(start.requests).quantile(0.99),
             syncP99: reading.syncs.since(start.syncs).quantile(0.99), cpu: rate(\.cpuNanoseconds) / 1e9,
             lag: reading.lag, memoryBytes: reading.memoryBytes, connections: reading.connections)
@@ -96,9 +109,11 @@ public struct Timeline: Sendable {
         oldest = (oldest + 1) % ring.count
     }
 
-    /// At the limit it drops the oldest election, so that a flapping leader does not evict the changes of members.
+    /// At the limit it drops the oldest election or stop, so that a flapping node does not evict the changes of members.
     public mutating func add(_ mark: Mark) {
-        if marks.count == Self.maximumMarks { marks.remove(at: marks.firstIndex { $0.kind == "elected" } ?? 0) }
+        if marks.count == Self.maximumMarks {
+            marks.remove(at: marks.firstIndex { ["elected", "stopped"].contains($0.kind) } ?? 0)
+        }
         marks.append(mark)
     }
 }

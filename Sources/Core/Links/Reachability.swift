@@ -26,6 +26,9 @@ public struct Reachability {
 
     public mutating func keep(_ addresses: [String]) { states = states.filter { addresses.contains($0.key) } }
 
+    /// True if a message has failed since its last response.
+    public func isFailing(_ address: String) -> Bool { states[address]?.failure != nil }
+
     public func isReachable(_ address: String, now: Instant, settings: RaftSettings) -> Bool {
         guard let state = states[address], state.failure == nil, let heard = state.heard else { return false }
         return now.milliseconds(since: heard) < 2 * settings.electionTimeoutMaxMilliseconds

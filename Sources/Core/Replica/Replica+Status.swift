@@ -2,7 +2,7 @@ import Etcd
 public import Raft
 import StateMachine
 
-/// Counters for `/metrics`.
+/// Counters for `/metrics` and the timeline.
 public struct ReplicaStatistics: Sendable {
     public internal(set) var batches: UInt64 = 0
     public internal(set) var batchedEntries: UInt64 = 0
@@ -11,6 +11,7 @@ public struct ReplicaStatistics: Sendable {
     public internal(set) var rejectedWrites: UInt64 = 0
     public internal(set) var leaderChanges: UInt64 = 0
     public internal(set) var electionsStarted: UInt64 = 0
+    public internal(set) var appliedWrites = AppliedWrites()
 }
 
 extension Replica {

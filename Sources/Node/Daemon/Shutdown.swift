@@ -81,6 +81,10 @@ final class Shutdown {
     }
 
     private func clientsDrained() {
+        runtime.driver.timeline?.announceStop { [weak self] in self?.stopReplica() }
+    }
+
+    private func stopReplica() {
         runtime.onFlushed = { [weak self] in self?.closeIfQuiet() }
         // Again, to seal what was logged in the meantime.
         runtime.driver.prepareToStop(servesClients: false)

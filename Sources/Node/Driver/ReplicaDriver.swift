@@ -187,6 +187,7 @@ final class ReplicaDriver: ReplicaAccess {
         // Steps of a transfer are no requests.
         case .done, .bytes, .blocks: break
         default:
+            if case .failed(let failure) = answer { timeline?.count(failure) }
             requests.record(nanoseconds: now - start, now: now)
             if !loop.isDoingLongWork, answerSlice.isSpent(on: loop) {
                 return loop.defer(isSmall: answer.isSmall) { pending.complete(answer) }

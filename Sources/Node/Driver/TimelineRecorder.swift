@@ -6,23 +6,29 @@ import Reactor
 import Replica
 import StateMachine
 
-/// Keeps this node's ``Timeline``, and collects those of the other members.
+/// Keeps this node's ``Timeline`` and ``Observations``, and collects those of the other members.
 final class TimelineRecorder {
     /// The time for which the cluster's response is reused.
     private static let cacheNanoseconds: UInt64 = 1_000_000_000
+    /// The longest time by which the announcement delays a stop.
+    private static let announcementMilliseconds: UInt64 = 250
 
     /// Returns the number of open client connections.
     var countConnections: () -> Int = { 0 }
     private unowned let driver: ReplicaDriver
-    private var timeline: Timeline = Timeline() { didSet { ownBody = nil } }
+    private var timeline: Timeline = Timeline()
+    private var observations = Observations()
     private var timer: Timer?
+    private var observationTimer: Timer?
     private var writes: UInt64 = 0
     private var reads: UInt64 = 0
+    private var failures: UInt64 = 0
+    private var hadLeader = false
     /// The last committed configuration whose changes were recorded.
     private var members: (index: LogIndex, configuration: Configuration)
     /// The last term in which this process has known a leader; 0 before the first.
     private var ledTerm: Term = 0
-    private var ownBody: [UInt8]?
+    private var ownBody: (bytes: [UInt8], expiry: UInt64)?
     private var merged: (response: HTTPResponse, expiry: UInt64)?
     private var waiting: [(HTTPResponse) -> Void] = []
 
@@ -31,10 +37,13 @@ final class TimelineRecorder {
         members = driver.replica.raft.committedConfiguration
         timer = Timer(on: driver.loop) { [unowned self] in sample() }
         timer?.start(afterMilliseconds: 0, repeatingMilliseconds: Timeline.intervalMilliseconds)
+        observationTimer = Timer(on: driver.loop) { [unowned self] in observe() }
+        observationTimer?.start(afterMilliseconds: 0, repeatingMilliseconds: Observations.intervalMilliseconds)
     }
 
     func close() {
         timer?.close()
+        observationTimer?.close()
         countConnections = { 0 }
     }
 
@@ -51,11 +60,51 @@ final class TimelineRecorder {
         }
     }
 
+    /// Counts a request that has failed for no fault of its client.
+    func count(_ failure: RequestFailure) {
+        if case .forbidden = failure { return }
+        failures += 1
+    }
+
     /// Call it after each turn of the replica.
     @inline(__always)
     func noteChanges(of replica: Replica) {
         if replica.raft.currentTerm != ledTerm { noteLeader() }
         if replica.raft.configurationIndex != members.index { noteMembers() }
+        if (replica.raft.leader != nil) != hadLeader { observe() }
+    }
+
+    private func observe() {
+        let status = driver.replica.status(now: driver.now)
+        hadLeader = status.leaderID != nil
+        if observations.record(status.sightings, at: WallClock.milliseconds) { ownBody = nil }
+    }
+
+    func record(_ notice: StopNotice) {
+        guard notice.clusterID == clusterID,
+            driver.replica.raft.configuration.members.contains(where: { $0.name == notice.nodeID })
+        else { return }
+        add(Timeline.Mark(stopping: notice.nodeID, process: notice.startedAt, at: WallClock.milliseconds))
+    }
+
+    /// Tells the other members that this node stops cleanly. A release before 0.11 responds with 404.
+    func announceStop(then completion: @escaping () -> Void) {
+        let peers = driver.replica.status(now: driver.now).peers
+        guard !peers.isEmpty else { return completion() }
+        let notice = StopNotice(
+            nodeID: driver.replica.identity.nodeID, clusterID: clusterID, startedAt: driver.startedAt)
+        var pending = peers.count
+        for peer in peers {
+            driver.links.notify(peer.address, of: notice.request, timeoutMilliseconds: Self.announcementMilliseconds) {
+                pending -= 1
+                if pending == 0 { completion() }
+            }
+        }
+    }
+
+    private func add(_ mark: Timeline.Mark) {
+        timeline.add(mark)
+        ownBody = nil
     }
 
     private func noteLeader() {
@@ -63,7 +112,7 @@ final class TimelineRecorder {
         let term = driver.replica.raft.currentTerm
         // The first leader that a follower finds may have been elected long ago.
         if ledTerm != 0 || driver.replica.raft.isLeader {
-            timeline.add(Timeline.Mark(electing: leader.nodeID, term: term, at: WallClock.milliseconds))
+            add(Timeline.Mark(electing: leader.nodeID, term: term, at: WallClock.milliseconds))
         }
         ledTerm = term
     }
@@ -75,7 +124,8 @@ final class TimelineRecorder {
         // A new member replays the changes from before its time.
         guard old.isMember(driver.replica.identity.instance) else { return }
         for change in MemberChange.all(from: old, to: committed.configuration) {
-            timeline.add(Timeline.Mark(change, at: WallClock.milliseconds))
+            add(Timeline.Mark(change, at: WallClock.milliseconds))
+            if change.kind == .removed { observations.forget(member: change.member.name) }
             driver.note(.info, change.message, id: change.id)
         }
     }
@@ -87,6 +137,7 @@ final class TimelineRecorder {
         reading.nanoseconds = driver.loop.nowNanoseconds
         reading.writes = writes
         reading.reads = reads
+        reading.failures = failures
         reading.requests = driver.requests.all
         reading.syncs = driver.disk.syncs.all
         reading.cpuNanoseconds = ProcessFigures.cpuNanoseconds
@@ -95,6 +146,7 @@ final class TimelineRecorder {
         reading.memoryBytes = ProcessFigures.residentBytes ?? 0
         reading.connections = UInt64(countConnections())
         timeline.record(reading)
+        ownBody = nil
     }
 
     // MARK: Responses
@@ -121,10 +173,11 @@ final class TimelineRecorder {
     private var clusterID: String { driver.replica.raft.clusterID.description }
 
     private func body() -> [UInt8] {
-        let body =
-            ownBody
-            ?? TimelineDocuments.body(of: timeline, nodeID: driver.replica.identity.nodeID, clusterID: clusterID)
-        ownBody = body
+        if let ownBody, driver.loop.nowNanoseconds < ownBody.expiry { return ownBody.bytes }
+        let body = TimelineDocuments.body(
+            of: timeline, observations, driver.replica.statistics.appliedWrites,
+            nodeID: driver.replica.identity.nodeID, clusterID: clusterID)
+        ownBody = (body, driver.loop.nowNanoseconds + Self.cacheNanoseconds / 2)
         return body
     }
 

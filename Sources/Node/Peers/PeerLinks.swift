@@ -153,6 +153,14 @@ final class PeerLinks {
         }
     }
 
+    /// Sends a request whose response does not matter.
+    func notify(
+        _ address: String, of request: HTTPClientRequest, timeoutMilliseconds: UInt64, completion: @escaping () -> Void
+    ) {
+        guard let client = client(for: Key(address: address, lane: .report)) else { return loop.defer(completion) }
+        client.send(request, timeoutMilliseconds: timeoutMilliseconds) { _ in completion() }
+    }
+
     /// Asks a node for its release. Its report needs no token; a release before 0.3 has neither, and is asked for its status.
     /// - Parameter completion: called with nil if it has not told in time.
     func release(at address: String, path: String = reportPath, completion: @escaping (ToldRelease?) -> Void) {

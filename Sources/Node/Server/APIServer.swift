@@ -356,6 +356,9 @@ final class APIServer {
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }
         case .timeline: if let timeline = replica.timeline { handle.respond(timeline.response) }
         case .clusterTimeline: replica.timeline?.collect { handle.respond($0) }
+        case .stopNotice:
+            replica.timeline?.record(try StopNotice(request))
+            handle.respond(HTTPResponse(.noContent))
         case .purgeStatus: try reportPurge(request, handle)
         case .log: try readLog(request, handle)
         case .usage: try reportUsage(request, handle)

@@ -81,6 +81,8 @@ public final class Route: Sendable {
         case cluster
         /// The last hour of this node, and of all members.
         case timeline, clusterTimeline
+        /// See ``StopNotice``.
+        case stopNotice
         /// The transports of MCP: Streamable HTTP, and the two paths of HTTP+SSE.
         case mcp, sse, message
         /// A message of HTTP+SSE that another node has forwarded.
@@ -114,7 +116,8 @@ public final class Route: Sendable {
         self.access = access
         self.parameters = parameters
         self.body = body ?? (methods == [.delete] ? .unused : .document)
-        self.conditions = conditions
+        // A DELETE never creates its subject.
+        self.conditions = methods == [.delete] ? conditions.union(.impliedMatch) : conditions
         self.alternative = alternative
         self.action = action
     }

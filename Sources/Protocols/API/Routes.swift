@@ -41,8 +41,8 @@ extension Routes {
                 [.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix], if: .lease,
                 else: "use DELETE /v1/kv/{key} with If-Match, or POST /v1/txn"),
             Route(
-                [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease], if: .lease,
-                else: "put the condition into `compare`"),
+                [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease],
+                if: [.checkedByHandler, .lease]),
             Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
                 parameters: [.prefix, .session, .sessions, .heaps, .fromRevision]),
@@ -83,7 +83,7 @@ extension Routes {
                 parameters: QueryParameter.ofStream),
             Route(
                 [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork),
-                if: [.impliedAbsent, .lease],
+                if: [.impliedMatch, .impliedAbsent, .lease],
                 else: "give `through`, or use If-Lease. A fork never replaces a log"),
             Route(
                 [.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation,
@@ -121,15 +121,15 @@ extension Routes {
             Route([.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire), if: [.absent, .lease]),
             Route(
                 [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token],
-                if: [.impliedMatch, .lease], else: leaseGuard),
+                if: .lease, else: leaseGuard),
             Route(
                 [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew), if: .impliedMatch, else: leaseGuard),
 
             // Access tokens
             Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),
-            Route([.post], "/v1/tokens", .permitted, .ask(Tokens.create), on: .both),
+            Route([.post], "/v1/tokens", .permitted, .ask(Tokens.create), on: .both, if: .impliedAbsent),
             Route([.delete], "/v1/tokens", .permitted, .ask(Tokens.open), on: .both, parameters: [.confirm]),
-            Route([.post], "/v1/tokens/{name}/rotate", .permitted, .ask(Tokens.rotate), on: .both),
+            Route([.post], "/v1/tokens/{name}/rotate", .permitted, .ask(Tokens.rotate), on: .both, if: .impliedMatch),
             Route([.delete], "/v1/tokens/{name}", .permitted, .ask(Tokens.revoke), on: .both),
 
             // The Model Context Protocol
@@ -144,13 +144,14 @@ extension Routes {
             Route(read, "/v1/cluster", .metrics, .handler(.cluster), on: .both),
             Route(read, "/v1/cluster/timeline", .metrics, .handler(.clusterTimeline), on: .both),
             Route(read, "/raft/timeline", .node, .handler(.timeline), on: .cluster),
+            Route([.post], "/raft/stopping", .node, .handler(.stopNotice), on: .cluster, body: .administration),
             Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),
             // HAProxy asks with OPTIONS whether a server lives, unless it is told otherwise.
             Route(read + [.options], "/", .everybody, .tell { _ in OperatorPage.location }, parameters: nil),
             Route(read, "/ui[/]", .everybody, .handler(.page), parameters: nil),
             Route(read, "/v1/backup", .permitted, .handler(.backup)),
             Route([.put], "/v1/backups/{name}", .administrator, .ask(Backups.begin)),
-            Route([.post], "/v1/backups/{name}/renew", .administrator, .ask(Backups.renew)),
+            Route([.post], "/v1/backups/{name}/renew", .administrator, .ask(Backups.renew), if: .impliedMatch),
             Route([.post], "/v1/backups/{name}/complete", .administrator, .ask(Backups.complete)),
             Route([.delete], "/v1/backups/{name}", .administrator, .ask(Backups.cancel)),
             Route([.delete], "/v1/backup/schedule", .administrator, .ask(Backups.unschedule)),

@@ -12,7 +12,7 @@ from testbed.support.tokens import new_caller, require_tokens
 from testbed.support.waiting import eventually, wait_logged
 
 ROUTE = "/v1/cluster/timeline"
-COLUMNS = {"time", "writes", "reads", "request_p99", "sync_p99", "lag", "cpu", "memory", "connections"}
+COLUMNS = {"time", "writes", "reads", "failures", "request_p99", "sync_p99", "lag", "cpu", "memory", "connections"}
 
 
 def samples_by_member(node):
@@ -91,6 +91,39 @@ def test_the_timeline_needs_no_majority(cluster):
     assert wait_samples(survivor, 1)["memory"][-1] > 0
     unknown = {name for name, samples in samples_by_member(survivor).items() if samples is None}
     assert unknown == {leader.node_id, other.node_id}
+    assert api(survivor).put("key", "value").status in (503, 504)
+    assert any(wait_samples(survivor, 1)["failures"])
+    timeline = survivor.get(ROUTE).json()
+    assert {mark["member"] for mark in timeline["marks"] if mark["kind"] == "failed"} == unknown
+    assert [period["kind"] for period in timeline["periods"] if period["end"] is None] == ["no_leader"]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("fault", "kind"), [("kill", "failed"), ("stop", "stopped")])
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_the_timeline_tells_a_failure_from_a_clean_stop(steady_cluster, role, fault, kind):
+    leader, (follower, witness) = roles(steady_cluster)
+    subject = leader if role == "leader" else follower
+
+    def story():
+        marks = witness.get(ROUTE).json()["marks"]
+        return [mark for mark in marks if mark["kind"] in ("failed", "stopped", "returned")]
+
+    def is_intolerant():
+        periods = witness.get(ROUTE).json()["periods"]
+        return [period["kind"] for period in periods if period["end"] is None] == ["no_fault_tolerance"]
+
+    wait_samples(witness, 1)
+    getattr(subject, fault)()
+    eventually("the loss of fault tolerance", is_intolerant)
+    wait_samples(witness, 1)
+    subject.start()
+    eventually("the return", lambda: len(story()) >= 2 and not is_intolerant())
+    assert [(mark["kind"], mark["member"]) for mark in story()] == [
+        (kind, subject.node_id),
+        ("returned", subject.node_id),
+    ]
+    assert ("the leader" in story()[0]["message"]) == (role == "leader" and fault == "kill")
 
 
 @pytest.mark.nightly(job="release-upgrade", short=True)

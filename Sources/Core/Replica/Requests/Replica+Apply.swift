@@ -141,6 +141,7 @@ extension Replica {
     @inline(__always)
     private func finishApplying(_ entry: LogEntry, _ outcome: Outcome?, now: Instant) {
         noteGrants(now: now)
+        statistics.appliedWrites.record(outcome, at: entry.index, timestamp: stateMachine.lastTimestamp)
         if case .contents(let change) = outcome { contentsApplied(change) }
         if case .session = outcome { unapplied.hasChangedSession = true }
         if case .backup = outcome {

@@ -1,0 +1,83 @@
+import Bytes
+
+/// The outages that follow from the ``Observations`` of all members. A subject was down while some member saw it down,
+/// and none saw it up. Times are Unix times in milliseconds; `UInt64.max` is the end of what still lasts.
+public struct Outages {
+    /// A clean stop is announced at most this long before the member's last response, or a little after it.
+    private static let announcementMilliseconds: (before: UInt64, after: UInt64) = (10_000, 1_500)
+    /// A new leader needs a moment to learn which voters respond.
+    private static let shortestIntoleranceMilliseconds: UInt64 = 1_000
+    /// The difference between two nodes' times of one event.
+    private static let slackMilliseconds: UInt64 = 100
+
+    private let spans: [Observations.Span]
+
+    public init(_ spans: [Observations.Span]) { self.spans = spans }
+
+    public var withoutLeader: [Range<UInt64>] { downtimes(in: spans.filter { $0.subject == .leader }) }
+
+    public var withoutTolerance: [Range<UInt64>] {
+        downtimes(in: spans.filter { $0.subject == .tolerance })
+            .filter { $0.upperBound - $0.lowerBound >= Self.shortestIntoleranceMilliseconds }
+    }
+
+    /// The failures and returns of members.
+    /// - Parameter stops: the announcements of clean stops. Each explains one absence.
+    public func marks(stops: [Timeline.Mark]) -> [Timeline.Mark] {
+        var marks: [Timeline.Mark] = []
+        let members = Dictionary(grouping: spans.filter { $0.subject == .member }, by: \.name)
+        for (name, own) in members.sorted(by: { $0.key < $1.key }) {
+            var unexplained = stops.filter { $0.member == name }.map(\.time)
+            for absence in downtimes(in: own) {
+                let (start, end) = (absence.lowerBound, absence.upperBound)
+                let (before, after) = Self.announcementMilliseconds
+                let isAnnounced = unexplained.contains { $0 + before >= start && $0 <= min(start + after, end) }
+                unexplained.removeAll { $0 <= end }
+                if !isAnnounced {
+                    let who = leads(name, at: start) ? "\(name), the leader," : name
+                    marks.append(mark("failed", name, at: start, "\(who) stopped responding"))
+                }
+                // An absence also ends with a removal, or with the last observer.
+                guard own.contains(where: { $0.isUp && $0.start == end }) else { continue }
+                let duration = Printable.duration(seconds: max(1, (Double(end - start) / 1_000).rounded()))
+                marks.append(mark("returned", name, at: end, "\(name) responds again after \(duration)"))
+            }
+        }
+        return marks
+    }
+
+    private func mark(_ kind: String, _ member: String, at time: UInt64, _ message: String) -> Timeline.Mark {
+        Timeline.Mark(id: "\(kind)-\(member)-\(time)", time: time, kind: kind, member: member, message: message)
+    }
+
+    private func leads(_ name: String, at time: UInt64) -> Bool {
+        spans.contains {
+            $0.subject == .leader && $0.name == name && $0.start <= time
+                && time - min(time, Self.slackMilliseconds) <= $0.end ?? .max
+        }
+    }
+
+    /// In ascending order.
+    private func downtimes(in spans: [Observations.Span]) -> [Range<UInt64>] {
+        var changes: [UInt64: (up: Int, down: Int)] = [:]
+        for span in spans {
+            for (time, step) in [(span.start, 1), (span.end ?? .max, -1)] {
+                changes[time, default: (0, 0)].up += span.isUp ? step : 0
+                changes[time, default: (0, 0)].down += span.isUp ? 0 : step
+            }
+        }
+        var (up, down) = (0, 0)
+        var start: UInt64?
+        var downtimes: [Range<UInt64>] = []
+        for (time, change) in changes.sorted(by: { $0.key < $1.key }) {
+            up += change.up
+            down += change.down
+            if down > 0, up == 0 {
+                start = start ?? time
+            } else if let start = start.take() {
+                downtimes.append(start..<time)
+            }
+        }
+        return downtimes
+    }
+}
