@@ -15,20 +15,13 @@ def after_load_schema(context: HookContext, schema: BaseSchema) -> None:
 
 @schemathesis.hook
 def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
-    # Its examples of headers have no semicolon, whatever the pattern says, and escapes that are no UTF-8.
+    # Its example of a header is "0", whatever the pattern says.
     for name in ("If-Lease", "End-Lease"):
-        lease = case.headers.get(name, "")
-        if lease == "0" or "%" in lease:
+        if case.headers.get(name) == "0":
             case.headers[name] = "task-7;91"
-    # The name of a lease is percent-encoded, which its pattern does not express.
-    if isinstance(case.query.get("lease"), str):
-        case.query["lease"] = case.query["lease"].replace("%", "%25")
     for name in ("If-Match", "If-None-Match"):
         if case.headers.get(name) == "0":
             case.headers[name] = '"7"'
-    # The server accepts a key in quotes, which the pattern excludes. Such a case must stay invalid.
-    if re.fullmatch(r'"[!#-~]+"[ \t]*', case.headers.get("Idempotency-Key", "")):
-        case.headers["Idempotency-Key"] = "two words"
     # A write has one condition of each kind.
     for first, second in (("If-Lease", "End-Lease"), ("If-Match", "If-None-Match")):
         if first in case.headers and second in case.headers:

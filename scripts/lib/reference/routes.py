@@ -90,12 +90,13 @@ def _schema_names(message: JSON) -> list[str]:
 
 
 def _content(message: JSON) -> str:
-    return ", ".join(
+    forms = (
         f"[{content['schema']['$ref'].rpartition('/')[2]}](#json-bodies)"
-        if "schema" in content
+        if "$ref" in content.get("schema", {})
         else MEDIA.get(media, f"`{media}`")
         for media, content in message.get("content", {}).items()
     )
+    return ", ".join(dict.fromkeys(forms))
 
 
 def _parameters(openapi: JSON, place: str) -> dict[str, list[JSON]]:

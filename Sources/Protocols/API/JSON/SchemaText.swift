@@ -33,6 +33,20 @@ enum SchemaText {
         String(decoding: JSONValue.array(strings.map(JSONValue.string)).encoded, as: UTF8.self)
     }
 
+    /// The schema of a lease's `NAME;TOKEN`. The name has `plain` characters and percent-encoded UTF-8 (RFC 3629).
+    static func leaseClaim(of plain: String) -> String {
+        let hex = "[0-9A-Fa-f]"
+        let tail = "%[89ABab]\(hex)"
+        let characters = [
+            plain,
+            "%[0-7]\(hex)",
+            "%([Cc][2-9A-Fa-f]|[Dd]\(hex))\(tail)",
+            "%[Ee](0%[ABab]|[Dd]%[89]|[1-9A-CEFa-cef]%[89ABab])\(hex)\(tail)",
+            "%[Ff](0%[9ABab]|4%8|[1-3]%[89ABab])\(hex)\(tail)\(tail)",
+        ]
+        return #"{"type": "string", "pattern": "^(\#(characters.joined(separator: "|")))+;[0-9]{1,19}$"}"#
+    }
+
     /// The pattern of `base64` is that of RFC 4648, section 4: with padding, and with unused bits zero.
     private static let scalars: JSONValue = json(
         """
@@ -40,6 +54,7 @@ enum SchemaText {
          "count": {"type": "integer", "minimum": 0},
          "index": {"type": "integer", "minimum": 0, "maximum": \(UInt64.max)},
          "seconds": {"type": "number", "minimum": \(Lease.seconds.lowerBound), "maximum": \(Lease.seconds.upperBound)},
+         "binary": {"type": "string", "format": "binary"},
          "time": {"type": "string", "format": "date-time"},
          "base64": {"type": "string", "contentEncoding": "base64",
             "pattern": "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$"},

@@ -11,13 +11,13 @@ struct OpenAPIHeader: Sendable {
         self.description = description
     }
 
-    private static let lease: String = #"{"type": "string", "pattern": "^[!#-:<-~]+;[0-9]{1,19}$"}"#
+    private static let lease: String = SchemaText.leaseClaim(of: "[!-$&-:<-~]")
     private static let tag: String = #"{"type": "string", "pattern": "^(\"[0-9]{1,19}\"|\\*)$"}"#
 
     // MARK: Requests
 
     static let idempotencyKey = OpenAPIHeader(
-        "Idempotency-Key", #"{"type": "string", "minLength": 1, "maxLength": 255, "pattern": "^[!#-~]+$"}"#,
+        "Idempotency-Key", #"{"type": "string", "pattern": "^([!#-~]{1,255}|\"[!#-~]{1,255}\")$"}"#,
         "A retry with the same key returns the first outcome for 10 minutes (at least 1 minute under load).")
     static let ifLease = OpenAPIHeader(
         "If-Lease", lease,
@@ -28,7 +28,7 @@ struct OpenAPIHeader: Sendable {
     static let ifMatch = OpenAPIHeader(
         "If-Match", tag, "The required current ETag (compare-and-swap); `*` matches any.")
     static let ifAbsent = OpenAPIHeader(
-        "If-None-Match", #"{"const": "*"}"#,
+        "If-None-Match", #"{"type": "string", "pattern": "^\\*$"}"#,
         "Write only if the resource does not exist. Cannot be combined with If-Match.")
     static let ifChanged = OpenAPIHeader(
         "If-None-Match", tag, "The client's cached ETag. If it still matches, the response is 304 without a body.")

@@ -10,18 +10,18 @@ struct OpenAPIContent: Sendable, ExpressibleByStringLiteral {
     init(stringLiteral schema: String) { self.init([("application/json", schema)]) }
 
     static let empty = OpenAPIContent([])
-    static let bytes = OpenAPIContent([("application/octet-stream", nil)])
-    /// Bytes of the media type that their writer gave.
-    static let contents = OpenAPIContent([("*/*", nil)])
-    static let text = OpenAPIContent([("text/plain", nil)])
-    static let page = OpenAPIContent([("text/html", nil)])
+    static let bytes = OpenAPIContent([("application/octet-stream", "binary")])
+    /// Bytes of the media type that their writer gave. Generators of clients skip `*/*`.
+    static let contents = OpenAPIContent([("application/octet-stream", "binary"), ("*/*", "binary")])
+    static let text = OpenAPIContent([("text/plain", "string")])
+    static let page = OpenAPIContent([("text/html", "string")])
     static let watchEvents = OpenAPIContent([("text/event-stream", "Event")])
     static let logStream = OpenAPIContent([("application/json", "StreamPage"), ("text/event-stream", nil)])
     static let mcpEvents = OpenAPIContent([("text/event-stream", nil)])
     static let mcpResponse = OpenAPIContent([("application/json", "JSONRPC"), ("text/event-stream", nil)])
-    static let anyJSON = OpenAPIContent([("application/json", nil)])
+    static let anyJSON = OpenAPIContent([("application/json", "any")])
     /// A probe's report, or the error of a node that is overloaded or starting.
-    static let probeFailure = OpenAPIContent([("text/plain", nil), ("application/json", "Error")])
+    static let probeFailure = OpenAPIContent([("text/plain", "string"), ("application/json", "Error")])
 
     /// `nil` without a body.
     var document: JSONValue? {

@@ -77,9 +77,12 @@ extension OpenAPISchemas {
                 "message": "string", "id?": "string|null"}}]}},
          "Timeline": {"fields": {"time": "count", "interval": "count",
             "members": [{"fields": {"node_id": "string", "samples": "object|null"}}],
+            "total": {"fields": {"time": ["count"], "writes": ["number"]}},
             "marks": [{"fields": {"id": "string", "time": "count",
-                "kind": {"enum": ["elected", "added", "promoted", "replaced", "removed"]}, "member": "string",
-                "message": "string"}}]}},
+                "kind": {"enum": ["elected", "added", "promoted", "replaced", "removed", "failed", "stopped", "returned"]},
+                "member": "string", "message": "string"}}],
+            "periods": [{"fields": {"kind": {"enum": ["no_leader", "no_fault_tolerance"]}, "start": "count",
+                "end": "count|null"}}]}},
          "NodeStatus": {"fields": {"node_id": "string", "role": {"enum": ["Leader", "Follower", "Candidate"]},
             "term": "count", "leader_id": "string|null", "commit_index": "count", "last_applied": "count",
             "log_length": "count", "peers": ["string"],
@@ -96,12 +99,9 @@ extension OpenAPISchemas {
             "as_learner?": "boolean|null"}},
          "MemberChange": {"fields": {
             "node_id": {"type": "string", "description": "A node ID, or a member's HOST:PORT."},
-            "lose_copies?": {"type": ["boolean", "null"],
-                "description": "Proceed even if some heap contents are not on a majority of the other members."}}},
-         "Leave": {"fields": {
-            "node_id": {"type": "string", "description": "A node ID, or a member's HOST:PORT."},
             "member_id?": {"type": ["integer", "null"], "minimum": 1, "maximum": 4294967295,
-                "description": "From `member_ids` in /raft/status. A later member with the same node ID is not removed."},
+                "description": "Only for a leave, from `member_ids` in /raft/status. A later member with the same node \
+        ID is not removed."},
             "lose_copies?": {"type": ["boolean", "null"],
                 "description": "Proceed even if some heap contents are not on a majority of the other members."}}},
          "Transfer": {"fields": {"to": "Identifier"}}}
@@ -109,7 +109,7 @@ extension OpenAPISchemas {
 
     /// The schemas of MCP and of etcd's API, whose own specifications define the messages.
     static let protocols: String = """
-        {"JSONRPC": {"type": ["object", "array"],
+        {"JSONRPC": {"anyOf": ["object", ["any"]],
             "description": "A JSON-RPC 2.0 message or batch, as the Model Context Protocol defines it."},
          "EtcdMessage": {"type": "object",
             "description": "The JSON form of the call's message in etcd's API. A stream is a sequence of objects; in a \

@@ -42,14 +42,12 @@ enum OpenAPISchemas {
         """)
 
     private static let keys: String = """
-        {"Keys": {"oneOf": [
-            {"fields": {"revision": "count", "entries": [{"oneOf": [
-                \(withValue(#""key": "string", "revision": "count""#)),
-                \(withValue(#""key_base64": "base64", "revision": "count""#))]}], "next": "string|null"}},
-            {"fields": {"revision": "count",
-                "entries": [{"fields": {"key?": "string", "key_base64?": "base64", "size": "count",
-                    "revision": "count"}}],
-                "prefixes": ["string"], "prefixes_base64?": ["base64"], "next": "string|null"}}]},
+        {"Keys": {"fields": {"revision": "count",
+            "entries": [{"fields": {"key?": "string", "key_base64?": "base64", "value?": "string",
+                "value_base64?": "base64", "size?": "count", "revision": "count"}}],
+            "prefixes?": ["string"], "prefixes_base64?": ["base64"], "next": "string|null"},
+            "description": "An entry has `key` or `key_base64`, and `value` or `value_base64`. With `values=false` or \
+        a `delimiter`, it has `size` instead of a value, and the page has `prefixes`."},
          "DeletedKeys": {"fields": {"revision": "count", "deleted": "count", "next": "string|null"}},
          "Transaction": {"fields": {"compare?": \(comparisons), "then?": \(operations), "else?": \(operations)}},
          "Transacted": {"fields": {"succeeded": "boolean", "revision": "count", "results": [{"oneOf": [
@@ -81,8 +79,9 @@ enum OpenAPISchemas {
     /// No operation refers to `HeadMismatch`: it is release 0.1's name for a `Mismatch`, kept for generated clients.
     private static let sessions: String = """
         {"Session": {"fields": {\(sessionFields), "state": "object"}},
-         "Sessions": {"fields": {"sessions": [{"anyOf": ["string", {"fields": {"name": "string", \(sessionFields)}},
-            {"fields": {"name": "string", \(sessionFields), "state": "object"}}]}], "next": "string|null"}},
+         "Sessions": {"fields": {
+            "sessions": [{"anyOf": ["string", {"fields": {"name": "string", \(sessionFields), "state?": "object"}}]}],
+            "next": "string|null"}},
          "Matches": {"fields": {"next": "string|null",
             "matches": [{"fields": {"session": "string", "index": "index", "timestamp": "time", "excerpt": "string"}}]}},
          "SessionWrite": {"fields": {"truncate?": "index|null",

@@ -124,7 +124,7 @@ extension OpenAPITag {
                     request: "POST /raft/join", id: "addMember", summary: "Adds a member.", body: "Join",
                     answer: "Done", errors: [409]),
                 .init(
-                    request: "POST /raft/leave", id: "removeMember", summary: "Removes a member.", body: "Leave",
+                    request: "POST /raft/leave", id: "removeMember", summary: "Removes a member.", body: "MemberChange",
                     answer: "Done", errors: [409]),
                 .init(
                     request: "POST /raft/replace", id: "replaceMember",

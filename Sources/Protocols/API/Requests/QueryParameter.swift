@@ -60,7 +60,7 @@ extension QueryParameter {
         "values", "boolean", "`false` returns the sizes of values instead of the values.")
     static let ttl = QueryParameter("ttl", "seconds", "The written keys expire after this many seconds.")
     static let lease = QueryParameter(
-        "lease", #"{"type": "string", "pattern": "^[^;]+;[0-9]{1,19}$"}"#,
+        "lease", SchemaText.leaseClaim(of: "[^;%]"),
         "`NAME;TOKEN`. The written keys are deleted when this lease expires or is released.")
     static let session = QueryParameter("session", "Name", "Watch exactly this session log. Excludes `sessions`.")
     static let sessions = QueryParameter("sessions", "string", "Watch the session logs with this prefix.")
