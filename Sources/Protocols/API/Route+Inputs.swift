@@ -17,6 +17,8 @@ extension Route {
         static let impliedMatch = Conditions(rawValue: 8)
         /// The write never replaces its result, so `If-None-Match: *` adds nothing.
         static let impliedAbsent = Conditions(rawValue: 16)
+        /// The handler rejects `If-Match` and `If-None-Match` once it knows that the request writes.
+        static let checkedByHandler = Conditions(rawValue: 32)
     }
 
     /// A larger unused body is rejected without parsing it.
@@ -25,10 +27,12 @@ extension Route {
     /// - Throws: 400.
     func check(_ request: APIRequest) throws(APIError) {
         guard !request.http.method.isSafe, access != .node, access != .everybody else { return }
-        if !conditions.contains(.match), !implies(.impliedMatch, "If-Match", in: request) {
+        if conditions.isDisjoint(with: [.match, .checkedByHandler]), !implies(.impliedMatch, "If-Match", in: request) {
             try reject("If-Match", in: request, code: "invalid_precondition")
         }
-        if !conditions.contains(.absent), !implies(.impliedAbsent, "If-None-Match", in: request) {
+        if conditions.isDisjoint(with: [.absent, .checkedByHandler]),
+            !implies(.impliedAbsent, "If-None-Match", in: request)
+        {
             try reject("If-None-Match", in: request, code: "invalid_precondition")
         }
         if !conditions.contains(.lease) {
@@ -51,8 +55,7 @@ extension Route {
     @inline(__always)
     private func reject(_ header: String, in request: APIRequest, code: String) throws(APIError) {
         guard request.http.headers.contains(header), access != .etcd || Gateway.isAlwaysWrite(request) else { return }
-        let remedy = alternative.map { "; \($0)" } ?? ": omit the header"
-        throw .badRequest(code, "\(summary(of: request.http)) cannot honour \(header), and changed nothing\(remedy)")
+        throw .unsupportedCondition(header, of: summary(of: request.http), code: code, alternative: alternative)
     }
 
     private func checkContentRange(of request: HTTPRequest) throws(APIError) {
@@ -68,17 +71,20 @@ extension Route {
     /// Clients' libraries send bodies such as `{}`, or repeat the path and the query there, as JSON or as a form.
     private func checkUnusedBody(of request: APIRequest) throws(APIError) {
         let body = request.http.body
+        let isOfTags = path.text.hasSuffix("/tags")
         if body.count <= Self.maximumUnusedBytes {
             if body.allSatisfy({ $0 <= 0x20 }) || body[...] == request.http.query { return }
             // discarded: a body that is not JSON may be a form
             if let value = try? SavedText.json(body, maxDepth: 4, maxValues: .max) {
-                if value.object?.members.allSatisfy(request.implies) ?? [.null, "", []].contains(value) { return }
+                // Null stands for an unset field, except among tags, where it names the one to delete.
+                let isImplied = value.object?.members.allSatisfy { $0.value.isNull ? !isOfTags : request.implies($0) }
+                if isImplied ?? [.null, "", []].contains(value) { return }
             } else if let form = QueryParameters(body[...]), form.parameters.allSatisfy(request.implies) {
                 return
             }
         }
         let inputs = ["the path"] + (parameters ?? []).map { "the parameter `\($0.name)`" }
-        let remedy = path.text.hasSuffix("/tags") ? ". To delete some tags, PATCH them with null" : ""
+        let remedy = isOfTags ? ". To delete some tags, PATCH them with null" : ""
         throw .badRequest(
             "invalid_body",
             """
@@ -100,13 +106,25 @@ extension BodyDigests {
         guard route.body != .frame, route.body != .contents, route.body != .unused, !request.method.isSafe,
             request.headers.contains("content-digest") || request.headers.contains("repr-digest")
         else { return nil }
-        try self.init(in: request.headers, algorithms: [.sha256, .sha512])
+        // The `Repr-Digest` of a compose may describe its result, whose bytes the node does not read.
+        let isCompose = route.path.text.hasSuffix("/compose")
+        try self.init(in: request.headers, algorithms: [.sha256, .sha512], includingRepresentation: !isCompose)
+    }
+}
+
+extension APIError {
+    /// - Parameter alternative: the way to make the write conditional.
+    static func unsupportedCondition(
+        _ header: String, of request: String, code: String = "invalid_precondition", alternative: String?
+    ) -> APIError {
+        let remedy = alternative.map { "; \($0)" } ?? ": omit the header"
+        return .badRequest(code, "\(request) cannot honour \(header), and changed nothing\(remedy)")
     }
 }
 
 extension APIRequest {
     fileprivate func implies(_ field: JSONObject.Member) -> Bool {
-        field.value.isNull || implies(field.key, field.value.string.map { Array($0.utf8) } ?? field.value.encoded)
+        implies(field.key, field.value.string.map { Array($0.utf8) } ?? field.value.encoded)
     }
 
     fileprivate func implies(_ field: QueryParameters.Parameter) -> Bool {
@@ -117,8 +135,10 @@ extension APIRequest {
     private func implies(_ field: String, _ value: [UInt8]) -> Bool {
         let name = chosenPart.map(RequestTarget.percentDecoded) ?? parameters.first("name")
         let isName = ["key", "name", "session", "heap", "id"].contains(field) || field.hasSuffix("_id")
-        // A lease's token identifies its owner.
-        let isNote = ["reason", "comment"].contains(field) || field == "owner" && parameters.first("token") != nil
+        // A lease's token identifies the grant that these fields describe.
+        let describesGrant =
+            ["owner", "value", "ttl", "expires_in"].contains(field) && parameters.first("token") != nil
+        let isNote = ["reason", "comment"].contains(field) || describesGrant
         return isNote || isName && value == name || value == parameters.first(field)
     }
 }

@@ -117,7 +117,8 @@ public enum SessionWrites {
         }
     }
 
-    /// No command excludes a revision. So a delete that never matches finds the current one, and a second requires it.
+    /// No command excludes a revision, so a delete that never matches finds the current one. If that is not excluded,
+    /// neither is a later one: a log's revisions only grow, and the client has the excluded ones from the past.
     private static func delete(
         _ request: APIRequest, if condition: Condition, unless excluded: EntityTags
     ) throws(APIError) -> APICall {
@@ -130,9 +131,8 @@ public enum SessionWrites {
         call.followUp = { answer in
             guard case .outcome(.session(.revisionMismatch(let current))) = answer else { return nil }
             let holds = condition.holds(for: current) && current.map(excluded.matchesWeakly) != true
-            let unchanged: Condition = current.map { .matchesAny(revisions: [$0]) } ?? .absent
             // Also sent if the condition fails, so that a retry gets its first outcome.
-            let command = SessionCommand(name, .deleteIf(holds ? unchanged : .matchesAny(revisions: [])))
+            let command = SessionCommand(name, .deleteIf(holds ? condition : .matchesAny(revisions: [])))
             return APICall(.write(.session(command), key: key), written)
         }
         return call

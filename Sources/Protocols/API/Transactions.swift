@@ -16,6 +16,10 @@ public enum Transactions {
 
     static func post(_ request: APIRequest) throws(APIError) -> APICall {
         let transaction = try TransactionDocument.read(try request.json())
+        for header in ["If-Match", "If-None-Match"] where request.http.headers.contains(header) {
+            guard !transaction.onlyReads else { break }
+            throw .unsupportedCondition(header, of: "POST /v1/txn", alternative: "put the condition into `compare`")
+        }
         try check(transaction, request)
         let retryKey = try request.idempotencyKey(path: Array("/v1/txn".utf8))
         // What only reads may be done again, and its outcome would take the place of others'.

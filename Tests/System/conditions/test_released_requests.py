@@ -52,6 +52,54 @@ def test_a_release_takes_the_body_of_its_acquisition(node):
     assert response.status == 200 and response.json()["deleted"], response.text
 
 
+def test_a_release_takes_its_grant_or_its_lease_as_the_body(node):
+    ask = api(node).ask
+    for source in ("grant", "lease"):
+        grant = ask("PUT", "/v1/leases/job", json={"owner": "me", "ttl": 600, "value": "note"}).json()
+        body = grant if source == "grant" else ask("GET", "/v1/leases/job?remaining=true").json()
+        other = ask("DELETE", f"/v1/leases/job?token={grant['token']}", json=body | {"token": grant["token"] + 1})
+        assert other.status == 400
+        assert ask("DELETE", f"/v1/leases/job?token={grant['token']}", json=body).json()["deleted"]
+
+
+@pytest.mark.parametrize(
+    ("method", "target", "body"),
+    [
+        ("DELETE", "/v1/sessions/item/entries?before=1", None),
+        ("POST", "/v1/sessions/item/fork", {"to": "copy"}),
+        ("DELETE", "/v1/sessions/item/stage?id=first", None),
+        ("DELETE", "/v1/heaps/item/tags", None),
+        ("DELETE", "/v1/kv?prefix=item", None),
+        ("DELETE", "/v1/sessions?prefix=item", None),
+    ],
+)
+def test_a_write_that_never_creates_its_subject_takes_the_condition_that_it_exists(node, method, target, body):
+    ask = api(node).ask
+    ask("POST", "/v1/sessions/item", json={"append": [{"data": 1}]})
+    assert ask(method, target, headers={"If-Match": '"1"'}, json=body).status == 400
+    assert ask(method, target, headers={"If-Match": "*"}, json=body).status == 200
+
+
+@pytest.mark.parametrize("header", ["If-Match", "If-None-Match"])
+def test_a_transaction_takes_a_condition_only_if_it_reads(node, header):
+    ask = partial(api(node).ask, "POST", "/v1/txn", headers={header: '"1"'})
+    read = {"get": {"key": "a"}}
+    assert ask(json={"then": [read], "else": [read]}).json()["succeeded"]
+    for branch in ("then", "else"):
+        response = ask(json={branch: [read, {"put": {"key": "b", "value": ""}}]})
+        assert response.status == 400 and header in response.body.decode()
+    assert api(node).get("b").status == 404
+
+
+def test_a_compose_takes_the_digest_of_its_result(node):
+    ask = api(node).ask
+    ask("PUT", "/v1/heaps/part", "abc")
+    digest = f"sha-256=:{b64encode(hashlib.sha256(b'abcabc').digest()).decode()}:"
+    for header, status in [("Content-Digest", 400), ("Repr-Digest", 201)]:
+        response = ask("POST", "/v1/heaps/whole/compose", headers={header: digest}, json={"parts": ["part"] * 2})
+        assert response.status == status, response.text
+
+
 def test_a_fork_takes_the_condition_that_its_target_is_absent(node):
     ask = api(node).ask
     outcomes = []

@@ -3,6 +3,7 @@
 import hashlib
 import re
 from base64 import b64encode
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from urllib.parse import urlencode
 
@@ -78,16 +79,20 @@ def conditions(operation, world):
     current = f'"{world.revisions.get(operation.path.split("/")[2], 1)}"'
     yield [("If-Match", '"999999999"')], [("If-Match", current)]
     yield [("If-None-Match", current)], [("If-None-Match", '"999999999"')]
-    # On a fork, `*` alone refers to the target, which is absent here. test_released_requests.py covers that.
-    source = [("If-None-Match", current)] if operation.path.endswith("/fork") else []
+    # On a fork or a new token, `*` alone refers to the result, which is absent. test_released_requests.py covers that.
+    is_creation = operation.document["operationId"] in ("forkSession", "createToken")
+    source = [("If-None-Match", current)] if is_creation else []
     yield [("If-None-Match", "*"), *source], [("If-Match", "*")] * 2
-    yield [("If-Match", "*"), ("If-None-Match", "*")], [("If-Match", '"999999999"'), ("If-Match", current)]
+    yield [("If-Match", "*"), ("If-None-Match", "*"), *source], [("If-Match", '"999999999"'), ("If-Match", current)]
     for name in ("If-Lease", "End-Lease"):
         yield [(name, world.lost)], [(name, world.held)]
         yield [(name, world.held), (name, world.lost)], [(name, world.held)] * 2
     if body := operation.body(world):
         yield tuple([("Content-Range", f"bytes 0-{len(body) - 1}/{size}")] for size in (9999, len(body)))
         for name, bits in [("Content-Digest", 256), ("Repr-Digest", 256), ("Content-Digest", 512)]:
+            if name == "Repr-Digest" and operation.path.endswith("/compose"):
+                # It may describe the result. test_released_requests.py covers that.
+                continue
             digests = (b64encode(hashlib.new(f"sha{bits}", data).digest()).decode() for data in (b"other", body))
             yield tuple([(name, f"sha-{bits}=:{digest}:")] for digest in digests)
 
@@ -184,8 +189,38 @@ def test_an_unused_body_is_rejected_only_if_it_adds_something(member, writes):
             status, text = operation.send(world, body=body)
             assert status == 400 and "invalid_body" in text, (operation.path, body)
         assert world.state() == before
-        for body in (b"{}", b"null", b" \r\n", b"\xef\xbb\xbf{}", encoded(dict(operation.query(world)) | {"x": None})):
+        unset = {} if operation.path.endswith("/tags") else {"x": None}
+        for body in (b"{}", b"null", b" \r\n", b"\xef\xbb\xbf{}", encoded(dict(operation.query(world)) | unset)):
             assert "invalid_body" not in operation.send(world, body=body)[1], (operation.path, body)
+
+
+@pytest.mark.parametrize("tag", ["old", "absent", "comment", "name"])
+def test_a_null_that_names_a_tag_does_not_clear_the_others(member, tag):
+    world = World(member)
+    before = world.state()
+    status, text, _ = send(member.client_port, "DELETE", f"/v1/heaps/{world.name}/tags", encoded({tag: None}), [])
+    assert status == 400 and "PATCH" in text and world.state() == before
+
+
+def test_a_true_condition_deletes_a_log_that_is_being_written(member):
+    def append():
+        return send(member.client_port, "POST", "/v1/sessions/chat", b'{"append": [{"data": 1}]}', [])[0]
+
+    def delete():
+        return send(member.client_port, "DELETE", "/v1/sessions/chat", b"", [("If-None-Match", '"1"')])[0]
+
+    with ThreadPoolExecutor(6) as pool:
+        assert set(pool.map(lambda request: request(), [append, append, delete] * 60)) == {200}
+
+
+@pytest.mark.parametrize("separator", [",", ", ", ",\t", " \t,\t "])
+@pytest.mark.parametrize("path", ["/v1/kv/key", "/v1/heaps/heap"])
+def test_a_digest_is_verified_in_any_place_of_its_list(node, separator, path):
+    for data, expected in [(b"other", 400), (b"hello", 201)]:
+        digests = ["unixsum=:AAA=:", f"sha-256=:{b64encode(hashlib.sha256(data).digest()).decode()}:", "md5=:AAAA:"]
+        assert (
+            send(node.client_port, "PUT", path, b"hello", [("Content-Digest", separator.join(digests))])[0] == expected
+        )
 
 
 def test_harmless_headers_stay_accepted(member):

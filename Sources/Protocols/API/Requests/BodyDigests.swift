@@ -12,10 +12,10 @@ public struct BodyDigests: Sendable {
     private(set) var expected: [(algorithm: Algorithm, digest: [UInt8])] = []
 
     /// Other algorithms are ignored, since a proxy may add them.
-    init(in headers: HTTPHeaders, algorithms: [Algorithm]) throws(APIError) {
-        for member in (headers.all("repr-digest") + headers.all("content-digest")).flatMap({ $0.split(separator: ",") })
-        {
-            let text = member.prefix { $0 != ";" }.filter { $0 != " " && $0 != ":" }
+    init(in headers: HTTPHeaders, algorithms: [Algorithm], includingRepresentation: Bool = true) throws(APIError) {
+        let lines = (includingRepresentation ? headers.all("repr-digest") : []) + headers.all("content-digest")
+        for member in lines.flatMap({ $0.split(separator: ",") }) {
+            let text = member.prefix { $0 != ";" }.filter { !" \t:".contains($0) }
             let name = text.prefix { $0 != "=" }
             guard let algorithm = Algorithm(rawValue: name.lowercased()), algorithms.contains(algorithm) else {
                 continue
