@@ -2,12 +2,16 @@
 
 import re
 from functools import partial
+from uuid import uuid4
 
 import pytest
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.types import Command
+from raftd import AsyncClient
 from raftd.langgraph import RaftdSaver
 
-from .test_langgraph_decisions import BEFORE, Unlisted, in_loop, shop_at
+from .generated_clicks import ID_FORMS
+from .test_langgraph_decisions import BEFORE, Shop, Unlisted, in_loop, shop_at
 
 
 class Shallow(InMemorySaver):
@@ -75,6 +79,54 @@ async def test_a_label_passes_in_a_thread_with_its_whole_history(node, place, du
             await shop.expire(amount)
         await shop.click("after-review", durability=durability)
     assert "runs nothing" not in caplog.text
+
+
+@pytest.mark.parametrize("saver", [RaftdSaver, lambda _: InMemorySaver()])
+@pytest.mark.parametrize("pause", ["breakpoint", "interrupt"])
+@pytest.mark.ci
+@in_loop
+async def test_a_thread_that_was_begun_again_tells_old_clicks_from_labels(node, pause, saver, random):
+    names = [form(random, number) for number, form in enumerate(ID_FORMS.values())]
+    old = random.sample(names, len(names) // 2)
+    labels = [each for each in names if each not in old]
+    input = Command(resume="yes") if pause == "interrupt" else None
+    async with shop_at(node, "root", {} if input else BEFORE, [f"for {each}" for each in labels], saver) as shop:
+        thread = shop.config["configurable"]["thread_id"] = str(shop.config["configurable"]["thread_id"])
+        shop.questions = ["Sure?"] if input else []
+        for id in old:
+            await shop.ask(id)
+        await shop.graph.checkpointer.adelete_thread(thread)
+        await shop.replies.delete()
+        assert not [name async for name in shop.client.sessions("langgraph/") if "@" in name]
+        for click, label in zip(old, labels, strict=True):
+            await shop.ask(f"for {label}")
+            for name in click, label:
+                assert f"for {label}" not in shop.paid
+                await shop.job((await shop.replies.resume(f"after-{name}")).id, input)
+
+
+@in_loop
+async def test_an_expired_reply_without_a_checkpoint_is_no_label(node):
+    async with shop_at(node, "root", BEFORE, []) as shop:
+        await shop.ask("5")
+        await shop.click(late := uuid4().hex, "yes")
+        await shop.expire(late)
+        await shop.ask("5000")
+        await shop.click(f"after-{late}")
+
+
+@in_loop
+async def test_a_token_for_one_thread_takes_the_current_click_but_no_label(closed, caplog):
+    token = "replaced below"
+    async with AsyncClient(*closed.urls, token=lambda: token, authority=closed.authority, timeout=50) as client:
+        shop = Shop(client, "root", BEFORE, InMemorySaver())
+        thread = shop.config["configurable"]["thread_id"] = str(shop.config["configurable"]["thread_id"])
+        token = closed.token("create", "one", f"--write=sessions/langgraph/{thread}*", "--write=leases/*")
+        await shop.ask("5")
+        shown_again = await shop.click("after-review")
+        assert not shop.paid and "the token cannot check" in caplog.text
+        await shop.click(shown_again)
+        assert shop.paid == ["5"]
 
 
 @in_loop

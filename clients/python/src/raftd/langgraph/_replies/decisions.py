@@ -11,14 +11,14 @@ from langgraph.checkpoint.base import CheckpointTuple
 
 from ..._conversations.output import Activity
 from ..._conversations.run import Run
+from ..._errors import Forbidden
 from . import commands
 from .guard import REPLY
 from .history import History, Lineage, parent_of
+from .ledger import Ledger
 
 AFTER = "after-"
 EDITS = ("update", "fork")
-WORD = re.compile(r"[a-z]*[g-z][a-z]*(?![A-Za-z0-9])")
-"""Unlike a number or a hexadecimal id."""
 
 
 async def pauses(run: Run, graph: Any, state: Any) -> list[Activity]:
@@ -32,6 +32,8 @@ async def pauses(run: Run, graph: Any, state: Any) -> list[Activity]:
         _, newest = await newest_checkpoints(History(graph, state), None)
         await run.remember(paused_at=newest and newest.checkpoint["id"])
         ids = ids or [None]
+    if ids:
+        await Ledger(run, state.config["configurable"]["thread_id"]).add(run.id)
     return [{"type": "interrupt", "id": id} for id in ids]
 
 
@@ -71,31 +73,29 @@ async def objection(run: Run, history: History, newest: CheckpointTuple | None) 
     if (writer := _writer(newest)) and re.fullmatch(rf"({AFTER})*{re.escape(writer)}(~\d+)*", paused):
         return None
     if (notes := await run.notes_of(paused)) is None:
-        return await _objection_to_label(paused, history)
+        return await _objection_to_label(paused, history, Ledger(run, newest.config["configurable"]["thread_id"]))
     current = [newest.checkpoint["id"], parent_of(newest)] if _is_edit(newest) else [newest.checkpoint["id"]]
     return None if notes.get("paused_at") in current else f"no checkpoint shows that reply {paused} is still paused"
 
 
-async def _objection_to_label(name: str, history: History) -> str | None:
-    """For a name that no reply has now. A label such as `review` passes only if the whole history lacks it.
-
-    A thread that was deleted and begun again also has a whole history. Nothing records its earlier replies, so a
-    name that could be an id is rejected there too. The spelling never makes a name pass."""
-    possible_id = f"{name} may be the id of a reply that has expired or was deleted"
-    if name.startswith(AFTER) or not (word := WORD.match(name)):
-        return possible_id
+async def _objection_to_label(name: str, history: History, ledger: Ledger) -> str | None:
+    """For a name that no reply has now. It is a label only if the whole history and the ledger lack it."""
+    has_left = f"the thread has left the pause of reply {name}"
+    # A decision that ran nothing has paused without a checkpoint, and releases up to 0.10 kept no ledger.
+    if name.startswith(AFTER):
+        return has_left
     lineage = Lineage(history.may_begin_late)
-    newest_id = None
     async with aclosing(history.newest_first()) as newest_first:
         async for saved in newest_first:
             if _writer(saved) == name:
-                return f"the thread has left the pause of reply {name}"
-            if newest_id is None and not _is_edit(saved) and not _writer(saved).startswith(AFTER):
-                newest_id = _writer(saved)
+                return has_left
             lineage.add(saved)
     if not lineage.is_whole:
-        return f"the thread was pruned, so {possible_id}"
-    return possible_id if newest_id is None or newest_id.startswith(word[0]) else None
+        return f"the thread was pruned, so {name} may be the id of a reply that has expired"
+    try:
+        return has_left if await ledger.has(name) else None
+    except Forbidden as error:
+        return f"{name} may be the id of a deleted reply, and the token cannot check that ({error})"
 
 
 def _is_edit(saved: CheckpointTuple) -> bool:
