@@ -56,7 +56,7 @@ def _run_python(checkout: Path, files: list[str], log: Path) -> Outcomes:
     report.unlink(missing_ok=True)
     project = client if "[tool.pytest" in (client / "pyproject.toml").read_text() else checkout
     testbed = next(checkout / folder for folder in TESTBED_FOLDERS if (checkout / folder / "testbed").is_dir())
-    command = pytest_command(project, "xdist")
+    command = pytest_command(project, "xdist", "main_module")
     command += [f"--rootdir={client}", "--tb=short", "--continue-on-collection-errors", f"--junit-xml={report}"]
     command += [f"--basetemp={log.with_suffix('.data')}", "-o", "tmp_path_retention_policy=failed"]
     command += ["-n", "2", "--dist=loadfile"] if len(files) > 1 else []

@@ -137,6 +137,17 @@ def test_the_first_failure_of_a_retried_test_is_kept(tmp_path):
 
 
 @pytest.mark.extended
+def test_a_replaced_main_module_does_not_reach_the_next_test(tmp_path):
+    checkout = prepare("HEAD", "own", tmp_path)
+    (checkout / "clients/python/tests/test_planted.py").write_text(
+        "import sys\n"
+        "def test_first(): sys.modules['__main__'] = sys\n"
+        "def test_second(): assert sys.modules['__main__'] is not sys"
+    )
+    assert set(suites.run(checkout, ["test_planted.py"], tmp_path / "tests.log").values()) == {"passed"}
+
+
+@pytest.mark.extended
 def test_the_client_in_the_virtual_environment_is_rejected(tmp_path):
     checkout = prepare("HEAD", "own", tmp_path)
     shutil.rmtree(checkout / "clients/python/src")
