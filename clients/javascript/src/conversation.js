@@ -20,7 +20,10 @@ import { sleep } from "./time.js";
  *   of state from the entries that will be appended. It is called again after a conflict.
  */
 /** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
-/** @typedef {{ ifExists?: boolean, signal?: AbortSignal }} Options */
+/**
+ * @typedef {{ ifExists?: boolean, signal?: AbortSignal, checksAccess?: boolean }} Options With `checksAccess`, a read
+ *   precedes any use of the cache, which another token may have filled.
+ */
 
 export const PAGE_ENTRIES = 1000;
 const MAX_ATTEMPTS = 100;
@@ -108,7 +111,8 @@ export class Deduplicator {
     const batch = entries.map((entry) => ({ entry, encoded: encodeEntry(entry) }));
     let isStale = false;
     const attempt = async () => {
-      if (isStale || (options.ifExists && this.#known.revision === 0)) await this.#catchUp(options);
+      const isCached = this.#known.revision !== 0;
+      if (isStale || (isCached ? options.checksAccess : options.ifExists)) await this.#catchUp(options);
       isStale = true;
       const { ids, ...head } = this.#known;
       const added = new Set();

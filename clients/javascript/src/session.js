@@ -166,7 +166,7 @@ export class Session {
       entries,
       update,
       (fresh, more) => write(fresh, { ...options, ...more }),
-      { ifExists, signal },
+      { ifExists, signal, checksAccess: Boolean(options.update) && this.#transport.hasTokenFunction },
     );
   }
 

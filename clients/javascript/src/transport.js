@@ -84,6 +84,7 @@ export class Transport {
     this.#credentials = { token, authority: authority === undefined ? undefined : authorityOf(authority) };
     this.#surveyor = new Surveyor(this.#nodes, this.#credentials.authority);
     this.timeout = Number(timeout);
+    this.hasTokenFunction = typeof token === "function";
   }
 
   /**

@@ -124,6 +124,27 @@ test("without the authority no node is trusted", async () => {
   assert.throws(() => new Client(...urls, { authority: file }), /not its name/);
 });
 
+test("update gets no state that another token has read", async () => {
+  const own = tokens("create", "reader", "--write=sessions/*");
+  const other = tokens("create", "outsider", "--write=kv/*");
+  let token = own;
+  const client = new Client(...urls, { authority, token: () => token, timeout: 50 });
+  const log = client.session("secret");
+  const seen = [];
+  const update = (_, { state }) => (seen.push(state), {});
+  const fillers = [() => log.appendNew([], { set: { title: "private" } }), () => log.read()];
+  for (const fill of fillers) {
+    token = own;
+    await fill();
+    token = other;
+    await assert.rejects(log.appendNew([{ data: 1 }], { update }), Forbidden);
+    assert.deepEqual(seen, []);
+  }
+  token = own;
+  await log.appendNew([{ data: 1 }], { update });
+  assert.deepEqual(seen, [{ title: "private" }]);
+});
+
 test("cached entries and ids need the rule for their log", async () => {
   const own = tokens("create", "cached", "--write=sessions/*");
   const other = tokens("create", "uncached", "--write=kv/*");

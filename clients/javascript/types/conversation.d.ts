@@ -30,7 +30,10 @@ export function readTail(name: string, readPage: ReadPage, countOf: (head: Head)
  *   of state from the entries that will be appended. It is called again after a conflict.
  */
 /** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
-/** @typedef {{ ifExists?: boolean, signal?: AbortSignal }} Options */
+/**
+ * @typedef {{ ifExists?: boolean, signal?: AbortSignal, checksAccess?: boolean }} Options With `checksAccess`, a read
+ *   precedes any use of the cache, which another token may have filled.
+ */
 export const PAGE_ENTRIES: 1000;
 export function isMismatch(error: unknown): boolean;
 /** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */
@@ -75,7 +78,12 @@ export type Update = (fresh: NewEntry[], head: Readonly<Head>) => StateChange | 
 export type GuardedChanges = import("./entries.js").Changes & {
     ifRevision: Integer;
 };
+/**
+ * With `checksAccess`, a read
+ *   precedes any use of the cache, which another token may have filled.
+ */
 export type Options = {
     ifExists?: boolean;
     signal?: AbortSignal;
+    checksAccess?: boolean;
 };

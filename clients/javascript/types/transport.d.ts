@@ -6,6 +6,7 @@ export class Transport {
     pool: Pool;
     histories: Histories;
     timeout: number;
+    hasTokenFunction: boolean;
     /**
      * Null if raftd reports that there is no such thing.
      * @param {Request & Required<Pick<Request, "about">>} request @param {CallOptions} [options]
