@@ -9,6 +9,7 @@ from itertools import count
 
 import pytest
 from raftd import AsyncClient
+from raftd.langgraph import RaftdStore
 from testbed.proxy import Fault, Proxy
 from testbed.support.backups import target
 from testbed.support.commands import Command, output_of, run
@@ -183,6 +184,23 @@ def test_an_upload_is_fenced(sites, event):
         assert "its upload has expired" in output and other.state() == []
         other.raftctl("import", "all.jsonl")
     assert other.state() == source.state()
+
+
+@pytest.mark.parametrize("subject", [ITEMS], ids=["store"])
+def test_an_erasure_removes_the_upload_of_an_import(sites):
+    def erase():
+        found.extend(other.call(heaps))
+        other.call(lambda client: RaftdStore(client).asweep_ttl(erase=True))
+        assert other.call(heaps) == []
+
+    source, other, _ = sites
+    source.save("a", LARGE)
+    source.raftctl("export", "all.jsonl")
+    found = []
+    fault = Fault(erase, direction="response")
+    with Proxy(other.node.client_port, on_upload=lambda: fault, hides_target=True) as proxy:
+        assert "its upload has expired" in other.raftctl("import", "all.jsonl", url=proxy.url, status=1)
+    assert found and other.state() == []
 
 
 def test_undo_restores_a_file_only_with_its_heap(sites, subject):

@@ -1,15 +1,17 @@
-"""Sweeps over more files than a page has."""
+"""Sweeps over more files than a page has, and with tokens that may not delete them."""
 
 import asyncio
 import gc
 
 import pytest
-from raftd import AsyncClient, KeyValue
+from raftd import AsyncClient, Forbidden, KeyValue
 from raftd._operations.files import File
+from raftd.langgraph import RaftdStore
 
 from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, heaps
 from .test_files import advance, each_subject
+from .test_users import token_for
 
 PAGE = 4
 
@@ -68,3 +70,20 @@ async def test_a_sweep_deletes_exactly_the_expired_files_and_unused_heaps(subjec
         assert await subject.sweep(lasting) == len(expired)
         assert {name for name in names if await subject.load(lasting, "ada", name) is None} == expired
         assert len(await heaps(client)) == kept
+
+
+@pytest.mark.parametrize(
+    "rules", [["kv/*"], ["kv/*", "heaps/langgraph/store/bob/*"], ["kv/langgraph/store/*", "heaps/langgraph/*"]]
+)
+@in_loop
+async def test_an_erasure_fails_if_its_token_leaves_a_heap(closed, rules):
+    def client_with(*rules):
+        return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
+
+    async with client_with("kv/langgraph/*", "heaps/langgraph/*") as client, client_with(*rules) as limited:
+        await client.heaps["langgraph/store/ada/!scan/@file-" + "0" * 32].write(LARGE)
+        await RaftdStore(limited).asweep_ttl()
+        with pytest.raises(Forbidden):
+            await RaftdStore(limited).asweep_ttl(erase=True)
+        await RaftdStore(client).asweep_ttl(erase=True)
+        assert await heaps(client) == []

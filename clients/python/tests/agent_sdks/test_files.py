@@ -255,10 +255,9 @@ async def test_a_sweep_erases_an_upload_that_was_cancelled_at_any_request(url, m
 async def test_a_sweep_names_an_upload_whose_writer_would_not_retry(url, caplog):
     name = "ada/!scan/@file-" + "0" * 32
     async with AsyncClient(url, timeout=50) as client:
-        await client.put(fence := f"langgraph/uploads/{name}/open", "", ttl=600)
+        await client.put(f"langgraph/uploads/{name}/open", "", ttl=600)
         await client.heaps[f"langgraph/store/{name}"].write(LARGE)
         await RaftdStore(client).asweep_ttl()
-        assert f"delete {fence} and sweep again" in caplog.text and await heaps(client)
-        await client.delete(fence)
-        await RaftdStore(client).asweep_ttl()
-        assert await heaps(client) == []
+        assert "call sweep_ttl(erase=True)" in caplog.text and await heaps(client)
+        await RaftdStore(client).asweep_ttl(erase=True)
+        assert await heaps(client) == await upload_keys(client) == []

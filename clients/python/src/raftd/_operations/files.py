@@ -13,13 +13,13 @@ import logging
 import re
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import sha256
 from io import BytesIO
 from secrets import token_hex
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
 from .. import _contents as contents
 from .. import _keys as kv
@@ -36,6 +36,8 @@ from .steps import answer_to, read_pages, unless
 T = TypeVar("T")
 U = TypeVar("U")
 Calls = Generator[Call[Any], Any, T]
+Closing = Literal["none", "closable", "all"]
+"""Which uploads a sweep closes, if their heap has arrived."""
 
 FILE_MEMBER = "stored in a heap: upgrade the raftd client to 0.10"
 """Older clients reject a record with this member, and show its name."""
@@ -193,16 +195,16 @@ class Files:
         page = yield from unless(lambda each: each.status == 403, kv.revisions(self._marker(prefix), PAGE_KEYS))
         return {key for key, _ in page.items} if page else set()
 
-    def _delete_if_garbage(self, heap: str, closes_upload: bool = False) -> Calls[None]:
+    def _delete_if_garbage(self, heap: str, closes: Closing = "none") -> Calls[None]:
         if (match := _HEAP.fullmatch(heap)) is None:
             return
         # The order matters: once the upload is closed, no record can begin to name the heap.
         if upload := (yield kv.get(self._marker(heap) + OPEN)):
-            if not closes_upload:
+            if closes == "none":
                 return
-            if upload.value != CLOSABLE:
-                problem = "heap %s stays: an import or an older client may still commit it. To erase it, delete %s"
-                logging.getLogger("raftd").warning(problem + " and sweep again.", heap, upload.key)
+            if closes == "closable" and upload.value != CLOSABLE:
+                problem = "heap %s stays: an import or an older client may still commit it. To erase it, call %s."
+                logging.getLogger("raftd").warning(problem, heap, "sweep_ttl(erase=True)")
                 return
             yield self._closing(heap)
         stem, id = match.groups()
@@ -228,10 +230,12 @@ class Sweep:
     """Deletes the garbage among the heaps with a prefix. A caller that lists the records passes each page to
     `advance`, which spares the requests for the heaps in use. It holds about one page of each."""
 
-    def __init__(self, files: Files, prefix: str, closes_uploads: bool = False):
-        """With `closes_uploads`, the heap of a closable upload is garbage too."""
+    def __init__(self, files: Files, prefix: str, closes: Closing = "none"):
+        """One that closes all uploads is an erasure: it raises instead of skipping what the token may not delete."""
         self._files = files
-        self._closes_uploads = closes_uploads
+        self._prefix = prefix
+        self._closes = closes
+        self._is_erasure = closes == "all"
         self._next_page: Call[Page[ListedHeap]] | None = contents.page(prefix[:KEPT_STEM])
         self._has_listed = False
         self._heaps: deque[str] = deque()
@@ -256,13 +260,16 @@ class Sweep:
             elif before is not None and self._heaps[0] >= before:
                 return
             elif (heap := self._heaps.popleft()) not in self._in_use:
-                with suppress(Forbidden):
-                    yield from self._files._delete_if_garbage(heap, self._closes_uploads)
+                with nullcontext() if self._is_erasure else suppress(Forbidden):
+                    yield from self._files._delete_if_garbage(heap, self._closes)
 
     def _list(self) -> Calls[None]:
         assert self._next_page
         page = None
-        if self._has_listed:
+        if self._is_erasure and not self._has_listed:
+            # A listing hides what the token may not read.
+            yield from _check_access(self._prefix)
+        if self._has_listed or self._is_erasure:
             page = yield from answer_to(self._next_page)
         else:
             # The token, a proxy or an old node may not allow heaps.

@@ -13,7 +13,7 @@ from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op,
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
 from ... import _keys as kv
 from ..._messages import Call, Page
-from ..._operations.files import Files, Sweep
+from ..._operations.files import Closing, Files, Sweep
 from .._capacity import refresh_unless_full
 from .._steps import (
     LARGEST_PAGE,
@@ -194,9 +194,9 @@ class Batch:
             yield from refresh_unless_full(subject, _attempt_each(changes, self.writer.part_size))
 
 
-def sweep(part_size: int, now: float, closes_uploads: bool = False) -> Steps[int]:
+def sweep(part_size: int, now: float, closes: Closing = "none") -> Steps[int]:
     """Deletes unused heaps, and the items that have expired and are not changed meanwhile. Returns how many items."""
-    heaps = Sweep(FILES, ROOT, closes_uploads)
+    heaps = Sweep(FILES, ROOT, closes)
     count = 0
     call: Call[Page[KeyValue]] | None = kv.page(ROOT, LARGEST_PAGE)
     while call:

@@ -72,18 +72,21 @@ class RaftdStore(BaseStore):
             batch.embedded(documents, await asyncio.gather(*map(self.embeddings.aembed_query, batch.queries)))
         return await self._runner.arun(batch.steps(time.time()))
 
-    def sweep_ttl(self) -> int:
+    def sweep_ttl(self, *, erase: bool = False) -> int:
         """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
-        with their values, and also deletes the heaps that no item uses, including that of an interrupted put."""
-        return self._runner.run(self._erasing_sweep())
+        with their values, and also deletes the heaps that no item uses, including that of an interrupted put.
 
-    async def asweep_ttl(self) -> int:
+        With `erase`, it also deletes the uncommitted heaps of an import or a client of 0.10, which fail if they are
+        still running. It then raises Forbidden if the token may not delete every heap of the store."""
+        return self._runner.run(self._explicit_sweep(erase))
+
+    async def asweep_ttl(self, *, erase: bool = False) -> int:
         """The async version of `sweep_ttl`."""
-        return await self._runner.arun(self._erasing_sweep())
+        return await self._runner.arun(self._explicit_sweep(erase))
 
-    def _erasing_sweep(self) -> Steps[int]:
-        """Unlike the automatic one, it is a step of an erasure, so it cannot wait for open uploads to expire."""
-        return sweep(self._writer.part_size, time.time(), closes_uploads=True)
+    def _explicit_sweep(self, erase: bool) -> Steps[int]:
+        """Unlike the automatic one, it does not wait for open uploads to expire."""
+        return sweep(self._writer.part_size, time.time(), "all" if erase else "closable")
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
         self._sweeper.start()
