@@ -52,6 +52,8 @@ class Lease(Claim):
         """True while a write is under way that ends it."""
         self._has_ended = False
         """True once such a write was done."""
+        self._has_finished = False
+        """True once its holder's `with` block has ended without an exception."""
         self._lock = threading.Lock()
         self._process: int | None = getpid()
         """The one that renews it."""

@@ -51,6 +51,7 @@ async def holding(
                 with transport.pools.rescuer(transport.cluster).watching(lease), _tied_to_task(transport, lease):
                     yield lease
                 lease.check()
+                lease._has_finished = True
             finally:
                 if getpid() == process:
                     keeper.cancel()

@@ -19,12 +19,23 @@ _current: ContextVar["Fence | None"] = ContextVar("raftd_fence", default=None)
 class Fence:
     """The lease of one run. It is lifted when the run finishes, so that its background work is still stored."""
 
-    def __init__(self, lease: Lease, cluster: Cluster):
+    def __init__(self, lease: Lease | str, cluster: Cluster, follows_holder: bool = False):
+        """`follows_holder` is for a run that reports no end. It has finished once the holder of the Lease has."""
         # Only the cluster judges a claim. A Lease that is rejected after its release would count as lost.
-        self._claim = lease.claim
+        self._claim = lease if isinstance(lease, str) else lease.claim
+        self._followed = lease if follows_holder and isinstance(lease, Lease) else None
         self._cluster = cluster
-        self._token = cluster.access.fingerprint
-        self.is_lifted = False
+        # A tool may create a fence that follows its holder, so the run's token is unknown.
+        self._token = None if follows_holder else cluster.access.fingerprint
+        self._is_lifted = False
+
+    @property
+    def is_lifted(self) -> bool:
+        lease = self._followed
+        return self._is_lifted or (lease is not None and (lease._has_finished or lease._has_ended))
+
+    def lift(self) -> None:
+        self._is_lifted = True
 
     @staticmethod
     def of(cluster: Cluster) -> "Fence | None":
@@ -51,13 +62,18 @@ class Fence:
 
 
 @contextmanager
-def fencing(lease: Lease | None, cluster: Cluster) -> Iterator[None]:
+def fencing(lease: Lease | str | None, cluster: Cluster, follows_holder: bool = False) -> Iterator[None]:
     """Covers the block, and the tasks and threads that copy its context. After an exception they stay fenced."""
-    fence = Fence(lease, cluster) if lease else None
+    fence = Fence(lease, cluster, follows_holder) if lease else None
     outer = _current.set(fence)
     try:
         yield
     finally:
-        _current.reset(outer)
-    if fence:
-        fence.is_lifted = True
+        try:
+            _current.reset(outer)
+        except ValueError:
+            # Another task has closed a generator with this block. The task that was reading it must not stay fenced.
+            if fence:
+                fence.lift()
+    if fence and not follows_holder:
+        fence.lift()

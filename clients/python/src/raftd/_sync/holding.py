@@ -31,6 +31,7 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
         keeper.start()
         yield lease
         lease.check()
+        lease._has_finished = True
     except Unavailable:
         if asking.lease is None:
             # The time of the call is over, so nobody waits for this.

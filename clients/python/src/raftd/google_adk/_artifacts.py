@@ -3,7 +3,7 @@
 import asyncio
 import logging
 import time
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from math import inf
 from typing import Any
 
@@ -20,7 +20,9 @@ from .._cache import Cache
 from .._conversations import Conversations, escaped, unescaped
 from .._errors import Forbidden, Unavailable
 from .._keys import KeyValue
+from .._lease import Lease
 from .._messages import Call, Page
+from .._operations.fence import fencing
 from .._operations.files import KEPT_STEM, PAGE_KEYS, File, Sweep, UploadClosed
 from .._operations.steps import Retries, Steps, T, answer_to, read_pages
 from .._transactions import Put
@@ -42,7 +44,8 @@ class RaftdArtifactService(BaseArtifactService):
     session. A save then starts `sweep` in the background, at most once an hour for each token. `user:` artifacts never
     expire.
 
-    Within `stream_reply`, a save or deletion raises LeaseLost if the run has lost its lease without finishing."""
+    Within `stream_reply`, `exclusive` or `fenced`, a save or deletion raises LeaseLost if the run has lost its lease
+    without finishing."""
 
     def __init__(self, client: AsyncClient, *, prefix: str = "adk/", ttl: float | None = None):
         self._chats = Conversations(client, prefix, ttl, None)
@@ -51,6 +54,11 @@ class RaftdArtifactService(BaseArtifactService):
         self._swept_at: Cache[float] = Cache(1 << 20)
         """By app and token, since a sweep sees only the artifacts that its token may read."""
         self._sweeps: set[asyncio.Task[None]] = set()
+
+    def fenced(self, lease: Lease | str) -> AbstractContextManager[None]:
+        """Makes the saves and deletions of a `with` block, and of the tasks that it starts, depend on this lease or
+        claim. That ends if the block ends without an exception."""
+        return fencing(lease, self._chats.client._transport.cluster)
 
     async def save_artifact(
         self,

@@ -20,6 +20,7 @@ from .._async.replies import AsyncReplies
 from .._conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
 from .._errors import SessionChanged
 from .._lease import Lease
+from .._operations.fence import fencing
 from . import _events, _input, _state
 from ._appender import Appender, not_found
 from ._internals import set_marker
@@ -64,8 +65,8 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         owner: str | None = None,
         on_lost: Callable[[Lease], object] | None = None,
     ) -> AsyncIterator[Self]:
-        """Holds the session, which need not exist yet, and renews its TTL. Give the yielded service to the Runner: only
-        its writes depend on the lease.
+        """Holds the session, which need not exist yet, and renews its TTL. Give the yielded service to the Runner: its
+        writes depend on the lease, and so do the artifacts that the body saves or deletes.
 
         Raises LeaseHeld if another run holds the session for more than `wait` seconds. If the lease is lost, the body
         is cancelled and LeaseLost is raised."""
@@ -74,7 +75,8 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         async with holding as held:
             service = copy(self)
             service._conversations = held
-            yield service
+            with fencing(held.held, held.client._transport.cluster, follows_holder=True):
+                yield service
 
     async def create_session(
         self, *, app_name: str, user_id: str, state: dict[str, Any] | None = None, session_id: str | None = None

@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 from weakref import WeakKeyDictionary
 
-from langchain_core.runnables import RunnableConfig
+from langchain_core.runnables import RunnableConfig, ensure_config
 from langgraph.checkpoint.base import (
     BaseCheckpointSaver,
     ChannelVersions,
@@ -19,6 +19,8 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import TTLConfig
 
 from .. import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, RaftdError
+from .._cluster import Cluster
+from .._operations.fence import Fence
 from ._internals import is_read_for_resume
 from ._keyed.deleting import checkpoints_of_run
 from ._keys import Address
@@ -300,6 +302,22 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
 class AsyncRaftdSaver(RaftdSaver):
     """An alias of RaftdSaver."""
+
+
+def fence_of_graph(cluster: Cluster) -> Fence | None:
+    """For the files of the calling node, if its saver has a Lease that this process holds. Nothing shows whether the
+    run of any other lease has finished."""
+    settings = ensure_config()["configurable"]
+    saver = next((each for each in settings.values() if isinstance(each, RaftdSaver)), None)
+    has_own_fence = GUARD in settings and settings[GUARD].lease
+    if saver is None or has_own_fence or not cluster.has_access_of(saver._runner.cluster):
+        return None
+    try:
+        lease = saver._lease_of(str(settings["thread_id"]))
+    except Exception:
+        # The lease= function need not work for the background work of a finished run.
+        return None
+    return Fence(lease, cluster, follows_holder=True) if isinstance(lease, Lease) and not lease._is_elsewhere else None
 
 
 def nothing_to_resume(thread: str) -> NotFound:

@@ -3,14 +3,18 @@
 import asyncio
 import time
 from collections.abc import Iterable
+from contextlib import AbstractContextManager
+from dataclasses import replace
 from functools import partial
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
-from langgraph.store.base import BaseStore, IndexConfig, Op, Result, TTLConfig, ensure_embeddings
+from langgraph.store.base import BaseStore, IndexConfig, Op, PutOp, Result, TTLConfig, ensure_embeddings
 
-from ... import AsyncClient, Client
+from ... import AsyncClient, Client, Lease
+from ..._operations.fence import Fence, fencing
 from .._runner import Runner
+from .._saver import fence_of_graph
 from .._steps import PART_SIZE, Steps
 from .._sweeper import Sweeper, seconds
 from .batch import Batch, sweep
@@ -33,7 +37,8 @@ class RaftdStore(BaseStore):
     An item above the nodes' `--max-value-size` is stored in a heap. `part_size` is the number of bytes that a batch
     writes at a time, at most that limit.
 
-    Within `stream_reply`, a put or deletion raises LeaseLost if the run has lost its lease without finishing."""
+    Within `stream_reply`, `fenced`, or a graph whose RaftdSaver has a Lease, a put or deletion raises LeaseLost if the
+    run has lost its lease without finishing."""
 
     supports_ttl = True
 
@@ -72,6 +77,11 @@ class RaftdStore(BaseStore):
             batch.embedded(documents, await asyncio.gather(*map(self.embeddings.aembed_query, batch.queries)))
         return await self._runner.arun(batch.steps(time.time()))
 
+    def fenced(self, lease: Lease | str) -> AbstractContextManager[None]:
+        """Makes the puts and deletions of a `with` block, and of the tasks that it starts, depend on this lease or
+        claim. That ends if the block ends without an exception."""
+        return fencing(lease, self._runner.cluster)
+
     def sweep_ttl(self, *, erase: bool = False) -> int:
         """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
         with their values, and also deletes the heaps that no item uses, including that of an interrupted put.
@@ -90,7 +100,8 @@ class RaftdStore(BaseStore):
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
         self._sweeper.start()
-        files = FILES.in_run(self._runner.cluster)
-        return Batch(
-            list(operations), self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files
-        )
+        listed = list(operations)
+        cluster = self._runner.cluster
+        has_writes = any(isinstance(each, PutOp) for each in listed)
+        files = replace(FILES, fence=Fence.of(cluster) or fence_of_graph(cluster)) if has_writes else FILES
+        return Batch(listed, self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files)

@@ -1,0 +1,153 @@
+"""Outside `stream_reply`, the files that a run writes depend on its lease too."""
+
+import asyncio
+from contextlib import ExitStack, suppress
+from contextvars import Context, ContextVar, copy_context
+from uuid import uuid4
+
+import pytest
+from langchain_core.runnables.config import var_child_runnable_config
+from langgraph.graph import START, MessagesState, StateGraph
+from raftd import AsyncClient, Client, LeaseLost
+from raftd import _leases as leases
+from raftd.google_adk import RaftdArtifactService, RaftdSessionService
+from raftd.langgraph import RaftdSaver, RaftdStore
+from replies import LONG
+
+from .adk import CHAT, in_loop
+from .test_file_fences import SlowTool
+from .test_users import token_for
+
+INPUT = {"messages": []}
+
+
+def graph_with(node, saver, is_nested=False):
+    builder = StateGraph(MessagesState).add_node("work", node).add_edge(START, "work")
+    return graph_with(builder.compile(), saver) if is_nested else builder.compile(saver)
+
+
+def new_thread():
+    return {"configurable": {"thread_id": uuid4().hex}}
+
+
+@pytest.mark.parametrize("given", ["lease", "function", "claim"])
+@pytest.mark.parametrize("method", ["ainvoke", "astream", "subgraph"])
+@pytest.mark.ci
+@in_loop
+async def test_the_tool_of_a_cancelled_graph_changes_no_item(node, method, given):
+    async def run():
+        async with client.lease(uuid4().hex, ttl=LONG) as lease:
+            held.set(lease)
+            saver = RaftdSaver(client, lease={"lease": lease, "claim": lease.claim}.get(given, lambda _: held.get()))
+            graph = graph_with(tool.node, saver, method == "subgraph")
+            with ExitStack() as stack:
+                if given == "claim":
+                    stack.enter_context(store.fenced(lease.claim))
+                if method == "astream":
+                    return [each async for each in graph.astream(INPUT, new_thread())]
+                return await graph.ainvoke(INPUT, new_thread())
+
+    held, folder = ContextVar("held"), (uuid4().hex,)
+    async with AsyncClient(node.url, timeout=50) as client:
+        store = RaftdStore(client)
+        tool = SlowTool(lambda: store.put(folder, "report", {}))
+        running = asyncio.create_task(run())
+        assert await asyncio.to_thread(tool.has_begun.wait, LONG)
+        running.cancel()
+        await asyncio.wait([running])
+        assert isinstance(await tool.finish(), LeaseLost)
+        assert await store.aget(folder, "report") is None
+
+
+def test_the_tool_of_a_stalled_graph_changes_no_item(node):
+    def work(_):
+        store.put(folder, "report", {"by": "the holder"})
+        client._transport.call(leases.release(lease.name, lease.token, LONG))
+        store.put(folder, "report", {"by": "a former holder"})
+
+    with Client(node.url, timeout=50) as client:
+        store, folder = RaftdStore(client), (uuid4().hex,)
+        with pytest.raises(LeaseLost), client.lease(uuid4().hex, ttl=LONG) as lease:
+            graph_with(work, RaftdSaver(client, lease=lease)).invoke(INPUT, new_thread())
+        assert store.get(folder, "report").value == {"by": "the holder"}
+
+
+@pytest.mark.parametrize("given", ["lease", "function", "claim", "ending", "fenced"])
+@pytest.mark.parametrize("inherits", ["context", "config"])
+def test_the_background_work_of_a_finished_graph_is_stored(node, given, inherits):
+    def work(_):
+        contexts.append(copy_context() if inherits == "context" else Context())
+        contexts[0].run(var_child_runnable_config.set, var_child_runnable_config.get())
+
+    def reflect():
+        contexts[0].run(store.put, folder, "memory", {})
+
+    held, folder, contexts = ContextVar("held"), (uuid4().hex,), []
+    with Client(node.url, timeout=50) as client:
+        store = RaftdStore(client)
+        with client.lease(uuid4().hex, ttl=LONG) as lease, ExitStack() as stack:
+            held.set(lease)
+            if given == "fenced":
+                stack.enter_context(store.fenced(lease))
+            saver = RaftdSaver(client, lease={"function": lambda _: held.get(), "claim": lease.claim}.get(given, lease))
+            graph_with(work, saver).invoke(INPUT, new_thread())
+            if given == "ending":
+                client.put("result", "", lease=lease.ending)
+                reflect()
+        reflect()
+        assert store.get(folder, "memory")
+
+
+@in_loop
+async def test_a_tool_of_a_graph_may_switch_to_a_token_without_the_lease(closed):
+    async def work(_):
+        token.set(own)
+        await RaftdStore(client).aput(("switched",), "report", {})
+
+    token, own = ContextVar("token"), token_for(closed, ["kv/langgraph/store/switched/*"])
+    token.set(token_for(closed, ["*"]))
+    async with AsyncClient(*closed.urls, token=token.get, authority=closed.authority, timeout=50) as client:
+        async with client.lease("switching", ttl=LONG) as lease:
+            await graph_with(work, RaftdSaver(client, lease=lease)).ainvoke(INPUT, new_thread())
+        assert await RaftdStore(client).aget(("switched",), "report")
+
+
+@pytest.mark.parametrize("end", ["finished", "failed", "caught", "lost"])
+@in_loop
+async def test_a_late_artifact_is_stored_only_if_its_holder_has_finished(node, end):
+    async def save():
+        await may_save.wait()
+        return await artifacts.save_artifact(**CHAT, filename="report", artifact={"text": "late"})
+
+    may_save, prefix = asyncio.Event(), f"{uuid4()}/"
+    async with AsyncClient(node.url, timeout=50) as client:
+        artifacts = RaftdArtifactService(client, prefix=prefix)
+        with suppress(ConnectionError, LeaseLost):
+            async with RaftdSessionService(client, prefix=prefix).exclusive(**CHAT, lease_ttl=LONG) as held:
+                with ExitStack() as stack:
+                    if end == "caught":
+                        stack.enter_context(suppress(ConnectionError))
+                        stack.enter_context(artifacts.fenced(held.lease))
+                    saving = asyncio.create_task(save())
+                    if end == "lost":
+                        await client._transport.call(leases.release(held.lease.name, held.lease.token, LONG))
+                        with suppress(LeaseLost):
+                            await client.put("late", "", lease=held.lease)
+                    elif end != "finished":
+                        raise ConnectionError
+        may_save.set()
+        [outcome] = await asyncio.gather(saving, return_exceptions=True)
+        assert outcome == 0 if end == "finished" else isinstance(outcome, LeaseLost)
+
+
+@in_loop
+async def test_the_reader_of_an_abandoned_generator_is_not_fenced(node):
+    async def events():
+        async with RaftdSessionService(client, prefix=prefix).exclusive(**CHAT, lease_ttl=LONG):
+            yield
+
+    prefix = f"{uuid4()}/"
+    async with AsyncClient(node.url, timeout=50) as client:
+        await anext(stream := events())
+        await asyncio.ensure_future(stream.aclose())
+        await RaftdArtifactService(client, prefix=prefix).save_artifact(**CHAT, filename="a", artifact={"text": "a"})
