@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 from langgraph.checkpoint.base import empty_checkpoint
 from langgraph.store.base import PutOp
-from raftd import AsyncClient, Forbidden, Message
+from raftd import AsyncClient, Forbidden, Message, Unavailable
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
@@ -152,6 +152,35 @@ async def test_cached_conversations_and_ids_need_the_rule_for_their_log(closed):
             await call()
             with pytest.raises(Forbidden):
                 await using(other, call())
+
+
+@pytest.mark.parametrize("layout", ["keys", "auto"])
+@in_loop
+async def test_a_write_to_a_cached_checkpoint_needs_its_own_rules(closed, layout):
+    async with shared_client(closed) as client:
+        await RaftdSaver(client).amigrate([])
+        saver = RaftdSaver(client, layout=layout)
+        config = await put(saver, uuid4().hex)
+        checkpoint = (await saver.aget_tuple(config)).checkpoint
+        with pytest.raises(Forbidden):
+            await using(token_for(closed, ["kv/other"]), saver.aput(config, checkpoint | {"id": "child"}, {}, {}))
+        assert [each.config async for each in saver.alist(config)] == [config]
+
+
+@in_loop
+async def test_another_token_cannot_commit_an_unconfirmed_artifact(closed, monkeypatch):
+    def fail(*_):
+        raise Unavailable("the leader has failed")
+
+    artifacts = SUBJECTS["artifacts"]
+    async with shared_client(closed) as client:
+        service = artifacts.open(client)
+        with monkeypatch.context() as patch, pytest.raises(Unavailable):
+            patch.setattr("raftd.google_adk._versions.Versions.add", fail)
+            await artifacts.save(service, "eve", "scan", b"1")
+        with pytest.raises(Forbidden):
+            await using(token_for(closed, ["kv/other"]), artifacts.save(service, "eve", "scan", b"1"))
+        assert await artifacts.load(service, "eve", "scan") is None
 
 
 @in_loop
