@@ -102,6 +102,9 @@ def test_exactly_the_listed_tests_fail(release, clients, patterns, tmp_path):
     checkout = prepare(release, clients, tmp_path)
     files = suites.find(checkout, patterns)
     assert files
+    if "agent_sdks/test_file_applications.py" in files:
+        # The release's own `require` installs nothing.
+        require("applications")
     omitted = {file for suite in suites.SUITES.values() for file in suites.find(checkout, suite)} - set(files)
     listed = [each for each in expectations.load(release, own_clients=clients == "own") if each.file not in omitted]
     found = violations(checkout, files, listed)
