@@ -1,4 +1,5 @@
 public import Etcd
+public import Raft
 public import StateMachine
 
 /// The answer to a client's request. What is large and rare is `indirect`, since the others are moved a lot.
@@ -7,6 +8,8 @@ public enum Answer: Sendable {
     case value(Versioned?)
     case page(Page)
     case level(KeyLevel)
+    /// With the cluster and the revision of the state that was read.
+    indirect case changes(EventPage, cluster: ClusterID, revision: UInt64)
     case session(SessionAnswer)
     case heap(HeapAnswer)
     case lease(LeaseAnswer)
@@ -47,6 +50,10 @@ extension Answer {
         case .value(let found): found?.value.count ?? 0
         case .etcdKey(let found, _): found?.byteCount ?? 0
         case .page(let page): page.entries.reduce(0) { $0 + item + $1.key.count + $1.value.count }
+        case .changes(.page(let events, _), _, _):
+            events.reduce(0) { sum, event in
+                if case .put(let value) = event.kind { sum + item + event.key.count + value.count } else { sum + item }
+            }
         case .session(.names(let names, _)): names.reduce(0) { $0 + $1.count }
         case .session(.summaries(let logs, _)):
             logs.reduce(0) { $0 + 2 * item + $1.name.count + $1.summary.byteCount }

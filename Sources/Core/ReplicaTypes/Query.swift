@@ -7,6 +7,8 @@ public enum Query: Sendable {
     case list(prefix: [UInt8], startAfter: [UInt8]?, limit: Int, maxBytes: Int)
     /// Keys without their values. See ``StateMachine/level(prefix:delimiter:startAfter:limit:)``.
     case level(prefix: [UInt8], delimiter: UInt8?, startAfter: [UInt8]?, limit: Int)
+    /// A page of the changes of keys. Without a position it is empty, and ends at the present.
+    case changes(prefix: [UInt8], after: EventPosition?, limit: Int, maxBytes: Int)
     case session(SessionQuery)
     case heap(HeapQuery)
     /// A heap with some of its bytes. Never stale.
@@ -43,7 +45,7 @@ public enum Query: Sendable {
     /// True if the answer may have many things, and so be large.
     public var isPage: Bool {
         switch self {
-        case .list, .level, .tokens: true
+        case .list, .level, .changes, .tokens: true
         case .session(let query): query.isPage
         case .withRevision(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true

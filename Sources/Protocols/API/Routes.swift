@@ -44,6 +44,9 @@ extension Routes {
                 [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease],
                 if: [.checkedByHandler, .lease]),
             Route(
+                read, "/v1/changes", .permitted, .ask(KeyChanges.list),
+                parameters: [.prefix, .changeCursor, .fromRevision, .limit]),
+            Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
                 parameters: [.prefix, .session, .sessions, .heaps, .fromRevision]),
 

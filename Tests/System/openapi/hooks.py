@@ -48,6 +48,9 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
         # Nobody writes the entry that it would wait for.
         if case.query.get("live") in ("long-poll", "sse"):
             del case.query["live"]
+    # The cursor must come from a previous response.
+    if case.path == "/v1/changes":
+        case.query.pop("cursor", None)
     # A watch has one session log or a prefix.
     if {"session", "sessions"} <= case.query.keys():
         del case.query["sessions"]

@@ -1,4 +1,5 @@
 import Etcd
+import Raft
 public import StateMachine
 
 extension StateMachine {
@@ -11,6 +12,11 @@ extension StateMachine {
             .page(list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
         case .level(let prefix, let delimiter, let startAfter, let limit):
             .level(level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit))
+        case .changes(let prefix, let position, let limit, let maxBytes):
+            .changes(
+                events(
+                    after: position ?? .endOf(revision: lastApplied), prefix: prefix, limit: limit, maxBytes: maxBytes),
+                cluster: configuration.clusterID, revision: lastApplied)
         case .session(let query): .session(answer(query, loaded: loaded))
         case .heap(let query): .heap(answer(query))
         // The bytes are not in the state.

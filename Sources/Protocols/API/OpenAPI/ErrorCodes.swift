@@ -26,7 +26,7 @@ enum ErrorCodes {
         answer_too_long | - | MCP only: the request was executed, but its response is too large for the transport | \
         Request less, or send it alone over Streamable HTTP
         bad_request | 400 | The request is not valid HTTP | Fix the client or the proxy
-        below_floor | 410 | The watch starts at a revision that is no longer in the history | Read the current \
+        below_floor | 410 | The watch or list of changes starts before the history | Read the current \
         state, then watch from the store's revision plus 1
         cluster_port_open | 409 | A token cannot be created while the cluster port has no TLS | Start all nodes with \
         `--cluster-ca` first
@@ -92,7 +92,7 @@ enum ErrorCodes {
         method_not_allowed | 405 | The path does not support this method | Use a method from the `Allow` header
         missing_session | 400 | MCP over HTTP+SSE: the query names no session | Post to the URL in the `endpoint` \
         event
-        never_reached | 410 | `Last-Event-ID` is ahead of this cluster's revision | Read the current state, then \
+        never_reached | 410 | The start of a watch or a list of changes is ahead of this cluster's revision | Read the current state, then \
         start a new watch
         no_certificate | 403 | The path is for nodes, and the caller has no node certificate | Start the calling \
         node with the cluster's `--cluster-ca`
@@ -109,6 +109,8 @@ enum ErrorCodes {
         client or the proxy
         origin_not_allowed | 403 | A web page from another origin called the node | Add the origin to \
         `--allowed-origins`
+        other_cluster | 410 | The cursor is from another cluster, or from before a restore | Get a new cursor, then \
+        list the keys
         outcome_erased | 409 | A retried write was already executed, and a purge has erased its outcome | Do not \
         retry; read the current state
         outcome_unknown | 504 | The write may or may not have been applied | Retry with the same `Idempotency-Key`, \

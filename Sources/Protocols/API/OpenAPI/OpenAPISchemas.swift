@@ -60,7 +60,12 @@ enum OpenAPISchemas {
                 "progress", "error"]},
             "id?": {"type": "string", "description": "Send the last ID as Last-Event-ID to resume after that event."},
             "data": {"type": "string", "description": "A JSON object."}}},
-         "HistoryGone": {"fields": {"error": "string", "code": {"enum": ["below_floor", "never_reached"]},
+         "Changes": {"fields": {"revision": "count",
+            "changes": [{"fields": {"key?": "string", "key_base64?": "base64", "value?": "string",
+                "value_base64?": "base64", "deleted?": "boolean", "revision": "count"}}],
+            "cursor": "string", "more": "boolean"}},
+         "HistoryGone": {"fields": {"error": "string",
+            "code": {"enum": ["below_floor", "never_reached", "other_cluster"]},
             "floor?": "count", "revision?": "count"}}}
         """
 

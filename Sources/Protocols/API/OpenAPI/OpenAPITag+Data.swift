@@ -30,6 +30,12 @@ extension OpenAPITag {
                     summary: "Compares keys, then atomically applies one of two lists of operations.",
                     body: "Transaction", answer: "Transacted", errors: [409]),
                 .init(
+                    request: "GET /v1/changes", id: "listChanges",
+                    summary:
+                        "Lists the puts and deletions of keys after a cursor, in order. Without a start, it returns the present cursor.",
+                    answer: "Changes",
+                    others: [.init(410, "The start is not in this cluster's history.", "HistoryGone")]),
+                .init(
                     request: "GET /v1/watch", id: "watch",
                     summary: "Streams changes to keys, session logs and heaps, in a single order.",
                     answer: .watchEvents, headers: [.lastEventID],

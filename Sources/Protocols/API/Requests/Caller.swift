@@ -152,6 +152,8 @@ extension Caller {
         case .level(let prefix, let delimiter, let startAfter, let limit):
             return .level(
                 prefix: try narrowed(.keys, prefix), delimiter: delimiter, startAfter: startAfter, limit: limit)
+        case .changes(let prefix, let position, let limit, let maxBytes):
+            return .changes(prefix: try narrowed(.keys, prefix), after: position, limit: limit, maxBytes: maxBytes)
         case .withRevision(let query): return .withRevision(try admit(query))
         case .session(let query): return .session(try admit(query))
         case .heap(.heaps(let tags, let prefix, let startAfter, let limit, let maxBytes)):

@@ -65,7 +65,9 @@ extension QueryParameter {
     static let session = QueryParameter("session", "Name", "Watch exactly this session log. Excludes `sessions`.")
     static let sessions = QueryParameter("sessions", "string", "Watch the session logs with this prefix.")
     static let heaps = QueryParameter("heaps", "string", "Watch the heaps with this prefix.")
-    static let fromRevision = QueryParameter("from_revision", "index", "The revision at which the watch starts.")
+    static let fromRevision = QueryParameter("from_revision", "index", "The revision of the first change to return.")
+    static let changeCursor = QueryParameter(
+        "cursor", "string", "The `cursor` of the previous response. It takes precedence over `from_revision`.")
 
     // MARK: Session logs
 

@@ -108,7 +108,8 @@ public struct Counters: Sendable {
         case .outcome(.session(.headMismatch)): add(.headMismatch)
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
-        case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
+        case .outcome, .value, .page, .level, .changes, .session, .heap, .lease, .renewed, .revision, .snapshot,
+            .tokens,
             .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .blocks, .done, .withRevision, .failed:
             break
         }
