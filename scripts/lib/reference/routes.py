@@ -149,7 +149,8 @@ def body_table(openapi: JSON) -> str:
 
 
 def _fields(schema: JSON) -> str:
-    return f"`{fields}`" if (fields := shape(schema)) else prose(schema["description"])
+    fields = shape(schema)
+    return f"`{fields}`" if fields and fields != "[…]" else prose(schema["description"])
 
 
 def event_names(openapi: JSON) -> str:
