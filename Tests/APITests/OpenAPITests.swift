@@ -38,7 +38,7 @@ import Testing
         let ids = paths.members.flatMap { path in
             (path.value.object?.members ?? []).compactMap { $0.value.object?["operationId"]?.string }
         }
-        #expect(ids.count == 82 && Set(ids).count == 82)
+        #expect(ids.count == 83 && Set(ids).count == 83)
     }
 
     @Test func whoWritesAKeyLearnsOfAllConditions() throws {

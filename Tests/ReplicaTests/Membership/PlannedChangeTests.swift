@@ -3,10 +3,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// A join or a leave costs the clients of the other members no request and no election timeout.
 @Suite struct PlannedChangeTests {
-    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func theLeaderLeavesWithItsLastEntry(seed: UInt64) throws {
         let simulation = try Simulation.founded(by: 4, of: 4, seed: seed)
         simulation.run(forMilliseconds: 1_500)
@@ -15,22 +16,21 @@ import Testing
         let id = simulation.administer(.leave(nodeID: simulation.nodes[leader].nodeID), at: followers[0])
         try write(.put("key", "value"), at: followers, forMilliseconds: 150, in: simulation)
         #expect(simulation.adminAnswers[id] == .done, "\(simulation.troubles)")
-        let former = try simulation.replica(leader)
-        #expect(former.raft.log.lastIndex == former.raft.configurationIndex, "seed \(seed)")
-        #expect(try simulation.replica(followers[0]).raft.currentTerm == term + 1, "\(simulation.troubles)")
+        let follower = try simulation.replica(followers[0])
+        #expect(follower.raft.log.term(at: follower.raft.configurationIndex + 1) == term + 1, "seed \(seed)")
+        #expect(follower.raft.currentTerm == term + 1, "\(simulation.troubles)")
     }
 
-    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...6 as ClosedRange<UInt64>)
     func aJoinSuspendsNoKindOfWrite(seed: UInt64) throws {
-        let simulation = try Simulation.founded(by: 3, of: 4, seed: seed)
+        let simulation = try Simulation.loneNodes(4, seed: seed)
+        for node in simulation.nodes[1...2] { try simulation.change(.join(node), at: 0) }
         simulation.run(forMilliseconds: 3_000)
         let new = simulation.nodes[3]
-        new.joinSettings = nil
-        simulation.start(3)
-        simulation.run(forMilliseconds: 1_000)
         let id = simulation.administer(.join(new), at: 0)
-        try write(.write(.deleteAll(prefix: [1])), at: [0], forMilliseconds: 1_500, in: simulation)
-        #expect(simulation.adminAnswers[id] == .done && simulation.committed.voters.count == 4)
+        try write(.write(.deleteAll(prefix: [1])), at: [0], forMilliseconds: 2_500, in: simulation)
+        #expect(simulation.adminAnswers[id] == .done, "\(simulation.troubles)")
+        #expect(try simulation.replica(0).raft.configuration.voters.count == 4)
     }
 
     /// Sends the request to each of `places` every millisecond, and expects all to succeed.

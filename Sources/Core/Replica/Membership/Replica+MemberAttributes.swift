@@ -53,7 +53,10 @@ extension Replica {
     private var unpublishedAttributes: MemberAttributes? {
         guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted), mayAttempt(.attributes)
         else { return nil }
-        return wanted
+        // A node that joins an upgraded cluster first writes its `FORMAT`. A provisional version would suspend writes.
+        let mayBeUpgraded =
+            stateMachine.logContents >= .upgrades || !stateMachine.configuration.isMember(identity.instance)
+        return storage.logContents < .tokens && isUnknownToOthers && mayBeUpgraded ? nil : wanted
     }
 
     /// True until the attributes are published for the first time. Till then the cluster refuses what came with later releases.
@@ -96,11 +99,16 @@ extension Replica {
     /// True if the log may get entries that came with the release.
     private func mayLog(_ release: Release) -> Bool {
         guard raft.configuration.members.count > 1 else { return storage.logContents >= .tokens }
-        return !raft.configuration.members.contains { stateMachine.mayMisread($0, release) }
+        return raft.configuration.members.allSatisfy { member in
+            // One that has announced nothing has just joined, and no release older than the log's format can join.
+            !stateMachine.mayMisread(member, release)
+                || member.instance.flatMap(stateMachine.attributes) == nil
+                    && stateMachine.logContents.firstRelease >= release
+        }
     }
 
-    /// True if the log may get every operation of release 0.3. After an upgrade entry, no older release can join.
-    public var isUpgraded: Bool { stateMachine.logContents >= .upgrades || mayLog(.withTokens) }
+    /// True if the log may get every operation of release 0.3.
+    public var isUpgraded: Bool { mayLog(.withTokens) }
 
     /// True if the log may get operations of this format. Each operation waits for its own format only, so a
     /// half-upgraded cluster keeps serving everything that its older members know.
