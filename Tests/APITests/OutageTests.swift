@@ -31,7 +31,7 @@ import Testing
             let isLeaderless = isFaulty && (observer == "n1" || leads && time < start + 500)
             let leader = isLeaderless ? "" : leads && time < start ? "n1" : "n2"
             var sightings = [Observations.Sighting(.leader, name: leader, isUp: !isLeaderless)]
-            if !isLeaderless { sightings.append(.init(.tolerance, isUp: !isFaulty)) }
+            if !isLeaderless { sightings.append(.init(.tolerance, isUp: !isFaulty || time < start + 2_000)) }
             for member in ["n1", "n2", "n3"] where member != observer || !isLeaderless {
                 if member == "n1", fault == .removal, time >= end { continue }
                 let isCutOff = isFaulty && (member == "n1") != (observer == "n1")
@@ -62,7 +62,8 @@ import Testing
         #expect(marks.allSatisfy { $0.kind != "failed" || $0.time == start })
         #expect(outages.withoutLeader.map { $0.count <= 750 } == (story.leads ? [true] : []))
         let intolerant = try #require(outages.withoutTolerance.first)
-        #expect(outages.withoutTolerance.count == 1 && abs(intolerant.count - 1_000 * Int(seconds)) <= 1_000)
+        #expect(outages.withoutTolerance.count == 1 && intolerant.lowerBound == start)
+        #expect(abs(intolerant.count - 1_000 * Int(seconds)) <= 250)
     }
 
     @Test func aStartIsNoOutageAndOneThatLastsHasNoEnd() {

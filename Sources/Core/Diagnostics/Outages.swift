@@ -7,6 +7,8 @@ public struct Outages {
     private static let announcementMilliseconds: (before: UInt64, after: UInt64) = (10_000, 1_500)
     /// A new leader needs a moment to learn which voters respond.
     private static let shortestIntoleranceMilliseconds: UInt64 = 1_000
+    /// An older absence is not the cause of a loss of fault tolerance.
+    private static let detectionMilliseconds: UInt64 = 10_000
     /// The difference between two nodes' times of one event.
     private static let slackMilliseconds: UInt64 = 100
 
@@ -16,17 +18,28 @@ public struct Outages {
 
     public var withoutLeader: [Range<UInt64>] { downtimes(in: spans.filter { $0.subject == .leader }) }
 
+    /// The leader notices the loss of a voter only after a timeout, so a period begins with the absence that explains it.
     public var withoutTolerance: [Range<UInt64>] {
-        downtimes(in: spans.filter { $0.subject == .tolerance })
-            .filter { $0.upperBound - $0.lowerBound >= Self.shortestIntoleranceMilliseconds }
+        let absences = members.flatMap { downtimes(in: $0.spans) }
+        var periods: [Range<UInt64>] = []
+        for period in downtimes(in: spans.filter { $0.subject == .tolerance }) {
+            let cause = absences.filter { $0.contains(period.lowerBound) }.map(\.lowerBound)
+                .filter { period.lowerBound - $0 <= Self.detectionMilliseconds }.max()
+            periods.append(max(cause ?? period.lowerBound, periods.last?.upperBound ?? 0)..<period.upperBound)
+        }
+        return periods.filter { $0.upperBound - $0.lowerBound >= Self.shortestIntoleranceMilliseconds }
+    }
+
+    private var members: [(name: String, spans: [Observations.Span])] {
+        Dictionary(grouping: spans.filter { $0.subject == .member }, by: \.name).map { ($0.key, $0.value) }
+            .sorted { $0.name < $1.name }
     }
 
     /// The failures and returns of members.
     /// - Parameter stops: the announcements of clean stops. Each explains one absence.
     public func marks(stops: [Timeline.Mark]) -> [Timeline.Mark] {
         var marks: [Timeline.Mark] = []
-        let members = Dictionary(grouping: spans.filter { $0.subject == .member }, by: \.name)
-        for (name, own) in members.sorted(by: { $0.key < $1.key }) {
+        for (name, own) in members {
             var unexplained = stops.filter { $0.member == name }.map(\.time)
             for absence in downtimes(in: own) {
                 let (start, end) = (absence.lowerBound, absence.upperBound)
