@@ -252,6 +252,7 @@ public final class Replica {
         settleStateLimit()
         auditVoters(now: now)
         updateAdmission(now: now)
+        if admission.isRemoved { expireRequests(now: now) }
         driveHistory(now: now)
         if raft.isLeader { scheduleSessionExpiry(now: now) }
         recordConfiguration()

@@ -33,6 +33,23 @@ import Tiers
         #expect(try simulation.replica(0).raft.configuration.voters.count == 4)
     }
 
+    @Test(.slow, arguments: 1...6 as ClosedRange<UInt64>)
+    func aRemovedNodeLetsNoRequestTimeOut(seed: UInt64) throws {
+        let simulation = try Simulation.founded(by: 4, of: 4, seed: seed)
+        simulation.run(forMilliseconds: 1_500)
+        let (leader, followers) = try simulation.roles()
+        let place = seed % 2 == 0 ? leader : followers[1]
+        let id = simulation.administer(.leave(nodeID: simulation.nodes[place].nodeID), at: followers[0])
+        var ids: [ClientRequest.ID] = []
+        for _ in 0..<300 {
+            ids += [.put("key", "value"), .get("key")].map { simulation.submit($0, to: place) }
+            simulation.run(forMilliseconds: 1)
+        }
+        simulation.run(forMilliseconds: 300)
+        #expect(simulation.adminAnswers[id] == .done, "\(simulation.troubles)")
+        #expect(ids.count { simulation.answers[$0] == nil } == 0, "\(simulation.troubles)")
+    }
+
     /// Sends the request to each of `places` every millisecond, and expects all to succeed.
     private func write(
         _ body: ClientRequest.Body, at places: [Int], forMilliseconds duration: Int, in simulation: Simulation

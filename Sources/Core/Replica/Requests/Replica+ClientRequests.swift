@@ -38,7 +38,7 @@ extension Replica {
     /// The time until which an entry that a worker applies keeps requests from expiring; `nil` while it is at work.
     public var workerGraceEnd: Instant? { unapplied.isOnWorker ? nil : unapplied.graceEnd }
 
-    /// Answers every request whose time is up.
+    /// Answers every request whose time is up. A removed node waits only for the responses that are on their way.
     func expireRequests(now: Instant) {
         guard now >= unapplied.graceEnd else { return }
         let grace: UInt64 = deadlineGraceMilliseconds + links.writeExtensionMilliseconds
@@ -46,7 +46,8 @@ extension Replica {
         // The reason is the same for all of them, and there may be thousands.
         lazy var reason = unavailability(now: now)
         lazy var lag = freshness.awaited == nil ? nil : staleness(now: now)
-        while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= now {
+        let limit: Instant = admission.isRemoved && forwards.inFlight.isEmpty && unapplied.isEmpty ? .never : now
+        while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= limit {
             writes.deadlines.removeFirst()
             guard let write = writes.waiting[oldest.number] else { continue }
             finishWrite(
@@ -55,7 +56,7 @@ extension Replica {
                     ? .failed(.outcomeUnknown(reason: "no majority acknowledged the write in time; \(reason)"))
                     : .failed(.unavailable(reason: reason)))
         }
-        while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: readGrace) <= now {
+        while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: readGrace) <= limit {
             reads.deadlines.removeFirst()
             guard reads.waiting.removeValue(forKey: oldest.id) != nil else { continue }
             answer(
