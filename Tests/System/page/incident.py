@@ -1,6 +1,7 @@
 """A cluster under load that loses its leader, gets it back, gains a node and loses one."""
 
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -13,6 +14,9 @@ from testbed.node import Node
 from testbed.support.nodes import roles
 from testbed.support.waiting import eventually, wait_logged, wait_voters
 
+WRITES_PER_SECOND = 40
+CLIENTS = 8
+
 
 @dataclass
 class Incident:
@@ -20,30 +24,44 @@ class Incident:
     successor: Node
     joined: Node
     removed: Node
+    outage: tuple[float, float]
+    """The Unix times just before the kill and just before the restart."""
+    acknowledged: list[float]
+    """The Unix time at which each write was acknowledged."""
 
 
 @contextmanager
-def load(node: Node, slowness: float = 1) -> Iterator[None]:
-    """Writes and reads at a varying rate."""
+def load(cluster: Cluster) -> Iterator[list[float]]:
+    """Writes and reads at a constant rate, spread over the running nodes. Yields the Unix times of acknowledgments."""
     is_over = threading.Event()
+    acknowledged: list[float] = []
+    start = time.monotonic()
 
-    def run() -> None:
-        with node.client(node.client_port, 30) as client:
-            for number in count():
-                if is_over.wait(slowness * (0.02 if number % 500 < 350 else 0.06)):
-                    return
-                # Requests may fail during an election, and at a removed node.
-                with suppress(NotSent, NoAnswer):
-                    client.put("/v1/kv/counter", str(number).encode())
-                    client.get("/v1/kv/counter")
+    def run(first: int) -> None:
+        for number in count(first, CLIENTS):
+            delay = start + number / WRITES_PER_SECOND - time.monotonic()
+            if is_over.wait(delay):
+                return
+            # A client that was blocked does not catch up, which would be a peak.
+            if delay < -1:
+                continue
+            nodes = cluster.running
+            node = nodes[number // CLIENTS % len(nodes)]
+            # Requests may fail during an election, and at a node that starts or was removed.
+            with suppress(NotSent, NoAnswer), node.client(node.client_port, 30) as client:
+                if client.put("/v1/kv/counter", str(number).encode()).status < 300:
+                    acknowledged.append(time.time())
+                client.get("/v1/kv/counter")
 
-    thread = threading.Thread(target=run)
-    thread.start()
+    threads = [threading.Thread(target=run, args=(first,)) for first in range(CLIENTS)]
+    for thread in threads:
+        thread.start()
     try:
-        yield
+        yield acknowledged
     finally:
         is_over.set()
-        thread.join()
+        for thread in threads:
+            thread.join()
 
 
 def wait_samples(node: Node, count: int) -> None:
@@ -61,12 +79,14 @@ def cause_incident(cluster: Cluster, samples: int = 1) -> Incident:
     """Needs three running nodes, and a fourth that is not started. Each phase lasts about `samples` samples."""
     killed, followers = roles(cluster)
     joined = cluster.nodes[3]
-    with load(followers[0]), load(followers[1], slowness=2.5):
+    with load(cluster) as acknowledged:
         wait_samples(followers[0], samples + 1)
+        killed_at = time.time()
         killed.kill()
         successor, (removed,) = roles(cluster)
         wait_logged(successor, f"{killed.node_id} is unreachable")
         wait_samples(successor, samples)
+        outage = (killed_at, time.time())
         cluster.start([killed], timeout=60)
         wait_samples(killed, samples)
         join(cluster, joined, successor)
@@ -75,4 +95,4 @@ def cause_incident(cluster: Cluster, samples: int = 1) -> Incident:
         leave(removed, successor)
         wait_logged(successor, f"removed {removed.node_id} from the cluster")
         wait_samples(joined, samples)
-    return Incident(killed, successor, joined, removed)
+    return Incident(killed, successor, joined, removed, outage, acknowledged)

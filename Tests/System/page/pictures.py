@@ -26,15 +26,15 @@ def test_conversation(world: World) -> None:
 
 
 def test_incident(browser: Browser, new_cluster: Callable[..., Cluster]) -> None:
-    """After an election and two changes of members, a follower is down."""
+    """After the crash of the leader and two changes of members, a follower is shut down."""
     cluster = new_cluster(count=4, founders=3)
     cluster.start(cluster.nodes[:3])
     cluster.wait_upgraded()
     incident = cause_incident(cluster, samples=5)
-    with load(incident.successor):
-        incident.joined.kill()
+    with load(cluster):
+        incident.joined.stop()
         wait_samples(incident.successor, 4)
-        page = World(cluster, browser).open(node=incident.successor, viewport={"width": 1280, "height": 875})
+        page = World(cluster, browser).open(node=incident.successor, viewport={"width": 1280, "height": 1000})
         expect(page.locator("h1")).to_contain_text("DEGRADED")
         expect(page.locator(".legend").first).to_be_visible()
         save(page, "degraded")

@@ -44,7 +44,9 @@ def test_killed_leader_is_named(world: World) -> None:
     expect(page.locator("h1")).to_contain_text(re.compile(named))
     page.clock.resume()
     expect(page.locator("#verdict code")).to_have_text(f"raftctl replace {leader.node_id}")
-    expect(page.locator(".members tbody").filter(has_text=leader.node_id)).to_contain_text("voter, unreachable")
+    row = page.locator(".members tbody").filter(has_text=leader.node_id)
+    expect(row.locator("[data-label=Health]")).to_contain_text("unreachable")
+    expect(row.locator("[data-label=Role]")).to_have_text("voter")
 
 
 def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
@@ -71,7 +73,8 @@ def test_a_lost_majority_is_stated_once(world: World) -> None:
     for _ in range(2):
         page.wait_for_event("requestfinished", lambda request: request.url.endswith("/v1/cluster"))
     expect(page.get_by_text("must come back")).to_be_visible()
-    expect(page.locator(".legend").first).to_have_text(re.compile(r"node1 .*node2 no data.*node3 no data"))
+    legend = page.locator("[data-field=writes] .legend")
+    expect(legend).to_have_text(re.compile(r"node1 .*node2 no data.*node3 no data"))
 
 
 def test_a_removed_node_says_so(browser: Browser, new_cluster: Callable[..., Cluster]) -> None:

@@ -36,7 +36,7 @@ def open_with(world: World, document: dict, **options: object) -> Page:
     page = world.open("leases", **options)
     page.route(ROUTE, lambda route: route.fulfill(json=document))
     page.get_by_role("link", name="Cluster").click()
-    expect(page.locator(".legend").first).to_be_visible()
+    expect(page.locator("[data-field=writes] .legend")).to_be_visible()
     return page
 
 
@@ -64,7 +64,7 @@ def test_missing_samples_are_gaps(world: World) -> None:
     assert spans(page, "writes", "d") == [(20, 25), (50, 60)]
     expect(page.locator("[data-field=writes] .legend li")).to_have_text(["a 100", "b 100", "c no data", "d no data"])
     first = ["a 100", "a 0", "a none", "a 2 ms", "a 0", "a 25 %", "a 32 MiB", "a 3"]
-    expect(page.locator(".legend li:first-child")).to_have_text(first)
+    expect(page.locator(".legend li:first-child:visible")).to_have_text(first)
     expect(page.locator("[data-field=writes] .time")).to_have_text(["22:13:00", "22:13:30", "22:14:00", "22:14:30"])
     lines = page.locator("[data-field=writes] [data-member] > :first-child")
     assert len(set(lines.evaluate_all("lines => lines.map(line => getComputedStyle(line).strokeDasharray)"))) == 4
@@ -108,7 +108,7 @@ def test_a_full_hour_fits_a_phone_and_can_be_narrowed(world: World) -> None:
     document = timeline(members | {HOSTILE: None}, *marks, mark(3590, "removed", HOSTILE), end=3600)
     page = open_with(world, document, viewport=PHONE, reduced_motion="reduce")
     expect(page.locator("[data-field=writes] .mark")).to_have_count(36)
-    expect(page.locator(".marks li").last).to_contain_text(f"removed {VISIBLE}")
+    expect(page.locator(".marks li[data-kind]").last).to_contain_text(f"removed {VISIBLE}")
     expect(page.locator(".legend li").last).to_have_text(f"{VISIBLE} no data")
     expect(page.locator("img")).to_have_count(0)
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
@@ -129,7 +129,7 @@ def test_the_rest_works_without_a_timeline(world: World, status: int, note: str)
     expect(page.locator("h1")).to_contain_text("Healthy.")
     expect(page.locator(".members tbody")).to_have_count(3)
     page.unroute(ROUTE)
-    expect(page.locator(".legend").first).to_be_visible()
+    expect(page.locator("[data-field=writes] .legend")).to_be_visible()
     expect(page.locator("#timeline .note")).to_be_hidden()
     world.allow_status(status)
 

@@ -25,8 +25,8 @@ def test_verdict_and_members(world: World) -> None:
         expect(row.get_by_role("button")).to_be_focused()
         expect(row.locator("[data-label=Term]")).to_have_text(str(world.cluster.term))
     expect(rows.filter(has_text="leader")).to_have_count(1)
-    expect(page.locator("figure")).to_have_count(8)
-    expect(page.locator(".legend").first.locator("li")).to_contain_text(["node1", "node2", "node3"])
+    expect(page.locator("figure")).to_have_count(10)
+    expect(page.locator("[data-field=writes] .legend li")).to_contain_text(["node1", "node2", "node3"])
     expect(page).to_have_title("Healthy – raftd")
 
 
@@ -74,9 +74,9 @@ def test_members_show_their_indexes_votes_and_progress(world: World) -> None:
     learner = usual | {"role": "learner", "votes": False, "commit_index": 600, "last_applied": 500}
     roles = {
         "leader": usual | {"role": "leader"},
-        "voter, unreachable for 7 s": lost | {"votes": True},
-        "learner, unreachable for 7 s": lost | {"votes": False},
-        "unreachable for 7 s": older,
+        "voter": lost | {"votes": True},
+        "learner": lost | {"votes": False},
+        "": older,
         "learner, 25 % of the log applied": learner,
         "learner, joining, 25 % of the log applied, 3 MiB of contents missing": learner
         | {"promoting": True, "contents_missing": 3 << 20},

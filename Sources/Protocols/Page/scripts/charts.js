@@ -2,8 +2,11 @@
 
 const rate = (value) => number(value, value < 10 ? 1 : 0);
 
-/** `least` is the smallest top of the axis, so that noise does not look like a peak. */
+/** `least` is the smallest top of the axis, so that noise does not look like a peak. A chart with `isTotal` has one
+    line for the cluster, and the others one for each member. */
 const CHARTS = [
+  { title: "Total writes per second", field: "writes", least: 10, format: rate, isTotal: true },
+  { title: "Failed requests per second", field: "failures", least: 1, format: rate },
   { title: "Client writes per second", field: "writes", least: 10, format: rate },
   { title: "Client reads per second", field: "reads", least: 10, format: rate },
   { title: "Request p99", field: "request_p99", least: 0.01, format: milliseconds },
@@ -14,10 +17,10 @@ const CHARTS = [
   { title: "Client connections", field: "connections", least: 10, format: number },
 ];
 const LINE_STYLES = 6;
-const RECENT_MARKS = 12;
 
 const clockTime = (time) => new Date(time).toISOString().slice(11, 19);
-const symbolOf = ({ kind }) => ({ elected: "◆", started: "○" })[kind] ?? "■";
+const seriesOf = ({ isTotal }, { series, total }) =>
+  (isTotal ? [{ name: "total", index: null, samples: total ?? [] }] : series);
 
 /** The charts share a period and a cursor. Their plots are never replaced, so that they keep the focus. */
 class Charts {
@@ -30,11 +33,11 @@ class Charts {
     this.buttons = CHARTED_SECONDS.map((seconds) =>
       el("button", { class: "button", onclick: () => this.choose(seconds) }, period(seconds)));
     this.note = noteElement();
-    this.marks = el("ol", { class: "marks" });
+    this.story = el("div", {}, el("div", {}));
     this.grid = el("div", { class: "charts" }, this.figures.map((figure) => figure.element));
     this.element = el("section", { id: "timeline" },
       el("div", { class: "tools" }, el("h2", {}, "Timeline", soft("UTC")), this.buttons),
-      this.note, this.marks, this.grid);
+      this.note, this.story, this.grid);
     this.draw();
   }
 
@@ -53,7 +56,7 @@ class Charts {
     });
     const moment = soft();
     const legend = el("ul", { class: "legend" });
-    const element = el("figure", { "data-field": chart.field },
+    const element = el("figure", { "data-field": chart.isTotal ? "total" : chart.field },
       el("figcaption", {}, chart.title, moment), plot, legend);
     return { chart, element, plot, moment, legend, cursor: svg("line", { class: "cursor", y2: "100%" }) };
   }
@@ -76,9 +79,12 @@ class Charts {
     this.grid.hidden = end === null;
     if (end === null) return;
     this.shown = timelineWindow(this.seconds);
-    for (const { chart, plot, cursor } of this.figures) plot.replaceChildren(plotOf(chart, this.shown, cursor));
-    const marks = markList(this.shown.marks);
-    if (!marks.isEqualNode(this.marks)) this.marks.replaceChildren(...marks.children);
+    for (const { chart, element, plot, cursor } of this.figures) {
+      // A node of 0.10 reports neither the total nor failures.
+      element.hidden = !this.shown.total && (chart.isTotal || chart.field === "failures");
+      plot.replaceChildren(plotOf(chart, this.shown, cursor));
+    }
+    update(this.story.firstChild, el("div", {}, markList(this.shown), periodLegend(this.shown)));
     this.point(this.cursor);
   }
 
@@ -96,16 +102,17 @@ class Charts {
 
   /** Moves the cursor, and shows the values at it. */
   point(cursor) {
-    const { start, end, interval, series, marks } = this.shown;
+    const { start, end, interval } = this.shown;
     const isLatest = cursor === null;
     const time = isLatest ? end : Math.round(Math.min(Math.max(cursor, start), end));
     this.cursor = isLatest ? null : time;
-    const samples = series.map(({ samples }) => nearest(samples, time, isLatest ? 2 * interval : interval));
-    const mark = !isLatest && nearest(marks, time, Math.max(interval / 2, (end - start) / 100));
-    const moment = `${mark ? `${symbolOf(mark)} ${visible(mark.member)} ${mark.kind}, ` : ""}${clockTime(time)}`;
+    const moment = [!isLatest && annotationAt(time, this.shown), clockTime(time)].filter(Boolean).join(", ");
     for (const figure of this.figures) {
       const { field, format } = figure.chart;
-      const values = samples.map((sample) => (sample ? told(sample[field], format) || "none" : "no data"));
+      const series = seriesOf(figure.chart, this.shown);
+      const values = series
+        .map(({ samples }) => nearest(samples, time, isLatest ? 2 * interval : interval)?.[field])
+        .map((value) => (value === undefined ? "no data" : told(value, format) || "none"));
       const spoken = series.map(({ name }, index) => `${visible(name)} ${values[index]}`);
       const x = percentOf(time, this.shown);
       figure.moment.textContent = moment;
@@ -122,8 +129,9 @@ class Charts {
 const shareOf = (time, { start, end }) => ((100 * (time - start)) / (end - start)).toFixed(2);
 const percentOf = (time, shown) => `${shareOf(time, shown)}%`;
 
-/** Each member has a dash pattern and a colour. When the patterns repeat, the colours shift. */
+/** Each member has a dash pattern and a colour. When the patterns repeat, the colours shift. The total has no index. */
 function lineStyle(index) {
+  if (index === null) return "series total";
   return `series dash${index % LINE_STYLES} lane${(index + Math.floor(index / LINE_STYLES)) % LINE_STYLES}`;
 }
 
@@ -132,20 +140,16 @@ function legendItem({ name, index }, value) {
   return el("li", {}, swatch, soft(shown(name)), " ", el("span", { class: "phrase" }, value));
 }
 
-function markList(marks) {
-  const omitted = marks.length - RECENT_MARKS;
-  return el("ol", { class: "marks" },
-    omitted > 0 && el("li", { class: "soft" }, `${omitted} earlier ones are only in the charts`),
-    marks.slice(-RECENT_MARKS).map((mark) =>
-      el("li", {}, soft(`${symbolOf(mark)} ${clockTime(mark.time)} `), el("span", {}, visible(mark.message)))));
-}
-
 /** Positions are percentages, so the plot needs no redrawing when its width changes. */
-function plotOf({ field, least, format }, shown, cursor) {
+function plotOf(chart, shown, cursor) {
+  const { field, least, format } = chart;
+  const series = seriesOf(chart, shown);
   const highest = (top, { samples }) => Math.max(top, ...samples.map((sample) => sample[field] ?? 0));
-  const top = axisTop(shown.series.reduce(highest, least), format === bytes);
+  // A level total would otherwise coincide with the top of the plot.
+  const headroom = chart.isTotal ? 1.1 : 1;
+  const top = axisTop(Math.max(least, headroom * series.reduce(highest, 0)), format === bytes);
   const position = (sample) => `${shareOf(sample.time, shown)} ${(100 - (100 * sample[field]) / top).toFixed(1)}`;
-  const lines = shown.series.map(({ name, index, samples }) => {
+  const lines = series.map(({ name, index, samples }) => {
     const runs = runsOf(samples, field, shown.interval);
     const path = (isWanted) => runs.filter(isWanted).map((run) => `M${run.map(position).join("L")}h0`).join("");
     return svg("g", { class: lineStyle(index), "data-member": name },
@@ -156,12 +160,8 @@ function plotOf({ field, least, format }, shown, cursor) {
     const y = `${100 - 100 * share}%`;
     return [svg("line", { x2: "100%", y1: y, y2: y }), svg("text", { class: "value", x: -9, y }, format(top * share))];
   };
-  const marks = shown.marks.map((mark) => {
-    const x = percentOf(mark.time, shown);
-    return svg("g", { class: "mark", "data-kind": mark.kind },
-      svg("line", { x1: x, x2: x, y2: "100%" }), svg("text", { x, y: -3 }, symbolOf(mark)));
-  });
-  return svg("svg", { "aria-hidden": "true" }, [0, 0.5, 1].map(level), timeAxis(shown), marks,
+  return svg("svg", { "aria-hidden": "true" }, shadesOf(shown), [0, 0.5, 1].map(level), timeAxis(shown),
+    markLines(shown), chart.isTotal && outageLabels(shown),
     svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, lines), cursor);
 }
 

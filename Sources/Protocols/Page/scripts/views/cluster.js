@@ -1,7 +1,5 @@
 // The Cluster tab.
 
-const RECENT_EVENTS = 5;
-
 function cluster() {
   const [above, below] = [el("div", {}, el("div", {})), el("div", {}, el("div", {}))];
   const charts = new Charts();
@@ -31,17 +29,18 @@ function cluster() {
   return { tab: "cluster", elements: [above, charts.element, below], tick };
 }
 
-function members({ members }, expanded, toggle) {
+function members(report, expanded, toggle) {
+  const { members } = report;
   const columns = columnsOf(
-    "Node", "Role:role", "Term:number", "Commit index:number", "Applied index:number", "Lag:number", "Fsync p99:number",
-    "Disk free:number", "State size:number");
+    "Node", "Health:health", "Role:role", "Term:number", "Commit index:number", "Applied index:number", "Lag:number",
+    "Fsync p99:number", "Disk free:number", "State size:number");
   const committed = Math.max(...members.map((member) => member.commit_index ?? member.last_applied ?? 0));
   const rows = members.map((member) => {
     const isExpanded = expanded.has(member.node_id);
     const button = el("button", {
       class: "unfold", "aria-expanded": String(isExpanded), onclick: () => toggle(member.node_id, button),
     }, el("strong", {}, shown(member.node_id)));
-    const body = row(columns, [button, roleOf(member, committed), ...figuresOf(member)]);
+    const body = row(columns, [button, healthOf(member, report), roleOf(member, committed), ...figuresOf(member)]);
     body.append(el("tr", { role: "row", hidden: !isExpanded && "" },
       el("td", { role: "cell", colspan: columns.length }, detailsOf(member))));
     return body;
@@ -49,13 +48,30 @@ function members({ members }, expanded, toggle) {
   return el("div", { class: "wide" }, table(columns, "members", rows));
 }
 
+function healthOf({ node_id: name, role, promoting, silent_for: silence }, { troubles, leader_id: leader }) {
+  const state = (style, text) => el("span", { class: style }, text);
+  if (reach === "nothing") return state("soft", "unknown");
+  if (role === "silent") {
+    return state("bad", `✕ unreachable${silence === null ? ", never seen" : ` for ${duration(silence)}`}`);
+  }
+  if (role === "removed") return "";
+  if (role === "starting" || promoting) return state("warn", "▲ not ready");
+  if (leader === null) return state("bad", "▲ no leader");
+  const worst = troubles.find(({ message }) => isAbout(name, message));
+  return worst ? state(worst.status === "critical" ? "bad" : "warn", `▲ ${worst.status}`) : state("good", "✓ healthy");
+}
+
+/** Problems name their members only in their messages. They name the leader as such when the problem is another's. */
+function isAbout(name, message) {
+  return message.replaceAll(`the leader ${name}`, "").split(/[,.:;]?(?:\s|$)/).includes(name);
+}
+
 /** `committed` is the cluster's commit index. */
 function roleOf(member, committed) {
-  const { role, votes, promoting, silent_for: silence, last_applied: applied, contents_missing: missing } = member;
-  if (role === "silent") {
-    const time = silence === null ? ", never seen" : ` for ${duration(silence)}`;
-    return [told(votes, () => (votes ? "voter, " : "learner, ")), el("strong", { class: "bad" }, "unreachable", time)];
-  }
+  const { role, votes, promoting, last_applied: applied, contents_missing: missing } = member;
+  if (role === "silent") return told(votes, () => (votes ? "voter" : "learner"));
+  // A deposed leader may not know it yet.
+  if (role === "leader" && member.node_id === report.leader_id) return el("strong", { class: "leader" }, role);
   if (role !== "learner" && !promoting) return role;
   const progress = [
     promoting && "joining",
@@ -119,25 +135,4 @@ function continuousBackup({ restorable_through: time, needs_backup: needsBackup,
     needsBackup && " It is waiting for a backup.",
     lagging && [" ", el("strong", { class: "warn" }, "Lagging.")],
   ];
-}
-
-/** Unless all are shown, a row combines the events with the same message, and has the period in which they occurred. */
-function events({ events }, showsAll, toggle) {
-  const columns = columnsOf("Time (UTC)", "Node", "Event:message rest");
-  const all = (events ?? []).map((event) => ({ ...event, first: event.time, nodes: [event.node_id] }));
-  const recent = [...new Set(all.map((event) => event.message))].slice(0, RECENT_EVENTS)
-    .map((message) => all.filter((event) => event.message === message))
-    .map((repeats) => ({ ...repeats[0], first: repeats.at(-1).time, nodes: repeats.map((event) => event.node_id) }));
-  const text = (time) => time.slice(5, 19).replace("T", " ");
-  const stamp = (time) => el("time", { datetime: time, title: time }, text(time));
-  const rows = (showsAll ? all : recent).map(({ time, first, nodes, level, message }) => row(columns, [
-    [stamp(time), text(first) !== text(time) && el("span", { class: "portion soft" }, " first ", stamp(first))],
-    [...new Set(nodes)].sort().join(", "),
-    [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message),
-      nodes.length > 1 && soft(` ×${nodes.length}`)],
-  ]));
-  const none = el("p", { class: "soft" }, events ? "No events." : "Loading …");
-  const more = all.length > recent.length &&
-    el("button", { class: "button more", onclick: toggle }, showsAll ? "Show fewer" : `Show all ${all.length} events`);
-  return el("section", {}, el("h2", {}, "Events"), rows.length > 0 ? table(columns, "events", rows) : none, more);
 }
