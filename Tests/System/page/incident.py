@@ -80,7 +80,7 @@ def cause_incident(cluster: Cluster, samples: int = 1) -> Incident:
     killed, followers = roles(cluster)
     joined = cluster.nodes[3]
     with load(cluster) as acknowledged:
-        wait_samples(followers[0], samples + 1)
+        wait_samples(followers[0], samples + 2)
         killed_at = time.time()
         killed.kill()
         successor, (removed,) = roles(cluster)

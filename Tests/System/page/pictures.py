@@ -34,7 +34,7 @@ def test_incident(browser: Browser, new_cluster: Callable[..., Cluster]) -> None
     with load(cluster):
         incident.joined.stop()
         wait_samples(incident.successor, 4)
-        page = World(cluster, browser).open(node=incident.successor, viewport={"width": 1280, "height": 1000})
+        page = World(cluster, browser).open(node=incident.successor, viewport={"width": 1280, "height": 985})
         expect(page.locator("h1")).to_contain_text("DEGRADED")
         expect(page.locator(".legend").first).to_be_visible()
         save(page, "degraded")

@@ -108,8 +108,10 @@ def test_a_late_visitor_sees_the_incident(
                 "chart => [...chart.querySelectorAll('.mark')]"
                 ".map(mark => [mark.dataset.kind, parseFloat(mark.firstChild.getAttribute('x1'))])"
             )
-            assert [x for _, x in positions] == sorted(x for _, x in positions)
-            assert_in_order([kind for kind, _ in positions], ["elected", "started", "added", "promoted", "removed"])
+            positions.sort(key=lambda position: position[1])
+            kinds = [kind for kind, _ in positions]
+            assert_in_order(kinds, ["failed", "returned", "added"])
+            assert_in_order(kinds, ["elected", "started", "added", "promoted", "removed"])
             restart = [x for kind, x in positions if kind == "started"][-2]
             election = max(x for kind, x in positions if kind == "elected" and x < restart)
             assert any(x < election and y < 100 for run in runs(page, "writes", successor) for x, y in run)

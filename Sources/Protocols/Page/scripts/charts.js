@@ -110,8 +110,10 @@ class Charts {
     for (const figure of this.figures) {
       const { field, format } = figure.chart;
       const series = seriesOf(figure.chart, this.shown);
+      // The total of an interval is known only at a member's next sample.
+      const distance = interval * (isLatest ? (figure.chart.isTotal ? 3 : 2) : 1);
       const values = series
-        .map(({ samples }) => nearest(samples, time, isLatest ? 2 * interval : interval)?.[field])
+        .map(({ samples }) => nearest(samples, time, distance)?.[field])
         .map((value) => (value === undefined ? "no data" : told(value, format) || "none"));
       const spoken = series.map(({ name }, index) => `${visible(name)} ${values[index]}`);
       const x = percentOf(time, this.shown);
