@@ -21,6 +21,7 @@ from google.adk.events import Event
 class Silent(BaseAgent):
     async def _run_async_impl(self, ctx):
         yield Event(author=self.name)
+        await ctx.memory_service.add_session_to_memory(ctx.session)
 
 
 root_agent = Silent(name="silent")
@@ -36,7 +37,8 @@ def test_the_server_stores_a_run_as_the_manual_configures_it(node, tmp_path, mon
     (tmp_path / "served" / "agent.py").write_text(AGENT)
     uri = re.search(r"--session_service_uri '(.+?)'", MANUAL.read_text())[1]
     uri = re.sub(r"127\.0\.0\.1:800\d", node.url.removeprefix("http://"), uri) + f"&timeout=50&prefix={web}/"
-    app = get_fast_api_app(agents_dir=str(tmp_path), session_service_uri=uri, web=web, use_local_storage=False)
+    uris = {"session_service_uri": uri, "memory_service_uri": uri}
+    app = get_fast_api_app(agents_dir=str(tmp_path), **uris, web=web, use_local_storage=False)
     message = {"role": "user", "parts": [{"text": "Hello"}]}
     with TestClient(app, base_url="http://127.0.0.1") as browser:
         browser.post("/apps/served/users/ada/sessions", json={"session_id": "chat"}).raise_for_status()
@@ -44,7 +46,9 @@ def test_the_server_stores_a_run_as_the_manual_configures_it(node, tmp_path, mon
         browser.post("/run", json=run).raise_for_status()
     with Client(node.url, timeout=50) as client:
         info = client.session(f"{web}/served/ada/chat").info()
+        memory = client.session(f"{web}/served/ada/@raftd/memory").info()
     assert (info.next_index, info.ttl) == (2, 30 * 86400)
+    assert (memory.next_index, memory.ttl) == (1, None)
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ import duckdb
 import pytest
 from google.genai.types import Part
 from raftd.claude_agent import RaftdSessionStore
-from raftd.google_adk import RaftdArtifactService, RaftdSessionService
+from raftd.google_adk import RaftdArtifactService, RaftdMemoryService, RaftdSessionService
 from raftd.langgraph import RaftdStore
 from raftd.openai_agents import RaftdSession
 from testbed import manual
@@ -80,6 +80,7 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
             (await RaftdSessionService(client).list_sessions(**user)).model_dump()["sessions"],
             await RaftdSessionService(client).get_user_state(**user),
             await RaftdArtifactService(client).load_artifact(**artifact),
+            (await RaftdMemoryService(client).search_memory(**user, query="hello")).memories,
             await RaftdStore(client).aget(("NAMESPACE",), "item"),
         ]
 
@@ -90,6 +91,7 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
     session = await service.create_session(**user, session_id="SESSION")
     await service.append_event(session, event("Hello", **{"own": 1, "user:name": "Ada", "app:open": True}))
     await RaftdArtifactService(client).save_artifact(**artifact, artifact=Part(text="Hello"))
+    await RaftdMemoryService(client).add_session_to_memory(session)
     await RaftdStore(client).aput(("NAMESPACE",), "item", {"text": "Hello"})
     before = await read()
     shell("raftctl backup --repo repo")

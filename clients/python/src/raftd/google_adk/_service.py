@@ -45,7 +45,7 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         return self._conversations.held
 
     def user(self, *, app_name: str, user_id: str) -> UserData:
-        """Lists and searches the user's sessions, and deletes them together with the `user:` state and artifacts."""
+        """Lists and searches the user's sessions, and deletes them with the `user:` state, artifacts and memories."""
         return UserData(self._conversations.client, _state.layout(self._conversations, app_name, user_id))
 
     def replies(self, *, app_name: str, user_id: str, session_id: str) -> AsyncReplies:
@@ -66,7 +66,7 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         on_lost: Callable[[Lease], object] | None = None,
     ) -> AsyncIterator[Self]:
         """Holds the session, which need not exist yet, and renews its TTL. Give the yielded service to the Runner: its
-        writes depend on the lease, and so do the artifacts that the body saves or deletes.
+        writes depend on the lease, and so do the body's changes to artifacts and memories.
 
         Raises LeaseHeld if another run holds the session for more than `wait` seconds. If the lease is lost, the body
         is cancelled and LeaseLost is raised."""

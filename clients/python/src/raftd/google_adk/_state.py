@@ -60,6 +60,12 @@ def artifacts_flag(logs: Conversations, app_name: str, user_id: str) -> str:
     return logs.name(app_name, "user", user_id, "@raftd", "artifacts")
 
 
+def memory_log(logs: Conversations, app_name: str, user_id: str) -> str:
+    """It is among the user's logs, which token rules and erasure cover. Its extra level keeps it out of the user's
+    sessions in every release."""
+    return logs.name(app_name, user_id) + "/@raftd/memory"
+
+
 def of_session(stored: Mapping[str, Any]) -> dict[str, Any]:
     """A session's own names, from the state of its log."""
     return {name: _unwrapped(value) for name, value in stored.items() if name != UPDATE_TIME}

@@ -5,6 +5,7 @@ from urllib.parse import parse_qsl
 
 from .._async.client import AsyncClient
 from ._artifacts import RaftdArtifactService
+from ._memory import RaftdMemoryService
 from ._service import RaftdSessionService
 
 FORM = "raftd://HOST:PORT[,HOST:PORT...][?OPTION=VALUE&...]"
@@ -22,6 +23,12 @@ def artifact_service_from_uri(uri: str, **_: object) -> RaftdArtifactService:
     """The factory of the artifact service. It takes the same URI as `service_from_uri`."""
     client, prefix, ttl = _parse(uri, "artifact")
     return RaftdArtifactService(client, prefix=prefix, ttl=ttl)
+
+
+def memory_service_from_uri(uri: str, **_: object) -> RaftdMemoryService:
+    """The factory of the memory service. It takes the same URI as `service_from_uri`, but memories ignore `ttl`."""
+    client, prefix, _ttl = _parse(uri, "memory")
+    return RaftdMemoryService(client, prefix=prefix)
 
 
 def _parse(uri: str, kind: str) -> tuple[AsyncClient, str, float | None]:

@@ -1,0 +1,113 @@
+"""The records in a user's log of memories. There are three kinds:
+
+- An event has `session` (an id or None), `id` and `invocation`. If it has parts and was not deleted, it also has
+  `content`, `author` and `timestamp`. Otherwise it only marks where a rewind to its invocation begins.
+- An edit has `session`, and as `removed` the ascending positions of the session's events that are no longer remembered.
+- A tombstone has `deleted`, the id of an event that must not be remembered again.
+
+Only a deletion rewrites records, since that invalidates every client's cache of the log.
+"""
+
+from collections.abc import Sequence
+from typing import Any
+
+from google.adk.events import Event
+
+Record = dict[str, Any]
+Change = tuple[int, list[Record]]
+"""How many records to keep, and those that follow them."""
+
+
+def record_of(event: Event, session_id: str | None) -> Record:
+    """That of a rewind has `rewind`, and is never stored."""
+    record: Record = {"session": session_id, "id": event.id, "invocation": event.invocation_id}
+    if event.actions.rewind_before_invocation_id:
+        return record | {"rewind": event.actions.rewind_before_invocation_id}
+    if not event.content or not event.content.parts:
+        return record
+    parts = [part for part in event.content.parts if not part.thought]
+    # No query matches an event without text, so its tool calls and attachments are omitted.
+    visible = event.content.model_copy(update={"parts": parts if any(part.text for part in parts) else []})
+    content = visible.model_dump(mode="json", exclude_none=True)
+    return record | {"content": content, "author": event.author, "timestamp": event.timestamp}
+
+
+def memories(log: Sequence[Record]) -> list[Record]:
+    """The remembered events that have content, with the sessions in the order of their first addition."""
+    return [event for events in _sessions(log).values() for event in events if "content" in event]
+
+
+def addition(log: Sequence[Record], session_id: str | None, added: list[Record], replaces: bool) -> Change:
+    """Adds events to those of the session, or replaces them."""
+    sessions = _sessions(log)
+    present = sessions.get(session_id, [])
+    deleted = {record["deleted"] for record in log if "deleted" in record}
+    wanted = _distinct(_after_rewinds(added if replaces else present + added), deleted)
+    kept = 0
+    removed = []
+    for position, event in enumerate(present):
+        if kept < len(wanted) and event == wanted[kept]:
+            kept += 1
+        else:
+            removed.append(position)
+    # An empty session takes its place in the order too.
+    needs_edit = removed or not (wanted or session_id in sessions)
+    return len(log), ([{"session": session_id, "removed": removed}] if needs_edit else []) + wanted[kept:]
+
+
+def deletion(log: Sequence[Record], memory_id: str | None) -> Change:
+    """Erases the content of every event with this id. If one is still remembered, the id cannot be added again."""
+    erased = {position for position, record in enumerate(log) if "content" in record and record["id"] == memory_id}
+    start = min(erased, default=len(log))
+    rest = [_without_content(each) if position in erased else each for position, each in enumerate(log[start:], start)]
+    is_remembered = any(event["id"] == memory_id for event in memories(log))
+    return start, rest + ([{"deleted": memory_id}] if is_remembered else [])
+
+
+def _sessions(log: Sequence[Record]) -> dict[str | None, list[Record]]:
+    sessions: dict[str | None, list[Record]] = {}
+    for record in log:
+        if "removed" in record:
+            events = sessions.setdefault(record["session"], [])
+            for position in reversed(record["removed"]):
+                del events[position]
+        elif "id" in record:
+            sessions.setdefault(record["session"], []).append(record)
+    return sessions
+
+
+def _after_rewinds(events: list[Record]) -> list[Record]:
+    """A rewind undoes everything from the first event of its invocation on, including other rewinds."""
+    numbered = list(enumerate(events))[::-1]
+    starts = {event["invocation"]: position for position, event in numbered}
+    active = []
+    end = len(events)
+    for position, event in numbered:
+        if position >= end:
+            continue
+        if "rewind" in event:
+            end = starts.get(event["rewind"], end)
+        else:
+            active.append(event)
+    return active[::-1]
+
+
+def _distinct(events: list[Record], deleted: set[str]) -> list[Record]:
+    """Has content once for each id that is not deleted, and other events only if they begin an invocation."""
+    result = []
+    ids = set()
+    invocations = {""}
+    for event in events:
+        if event["id"] in ids:
+            continue
+        if "content" in event and event["id"] not in deleted:
+            ids.add(event["id"])
+            result.append(event)
+        elif event["invocation"] not in invocations:
+            result.append(_without_content(event))
+        invocations.add(event["invocation"])
+    return result
+
+
+def _without_content(event: Record) -> Record:
+    return {name: event[name] for name in ("session", "id", "invocation")}
