@@ -1,6 +1,7 @@
 """The load test's search, against a stand-in server of known capacity. Time is simulated."""
 
 import math
+import re
 from dataclasses import dataclass
 from itertools import pairwise
 
@@ -128,6 +129,30 @@ def test_the_default_number_of_steps_suffices_and_fewer_are_reported(random):
     assert "between 8,000 and 15," in Server(15_500).search(steps=7).findings[2]
 
 
+def test_no_tested_rate_is_called_untested_and_a_rejected_steady_step_has_a_reason(random):
+    rejections = 0
+    for capacity in capacities(random, 200):
+        # In a slow phase of the machine, the throughput under overload falls below rates that were steady.
+        slow = random.uniform(0.3, 1) * capacity
+        results = Server(capacity).search(steps=0, max_p99=random.choice([None, 8]))
+        for _ in range(random.randint(1, 12)):
+            if rate := results.search.next_rate(500, 2_000_000):
+                results.steps.append(Server(capacity if rate < capacity else slow).step(rate))
+        text = " ".join(results.findings).replace(",", "")
+        for low, high in re.findall(r"between (\d+) and (\d+) puts/s are untested", text):
+            assert int(low) < int(high) and not any(int(low) < step.offered < int(high) for step in results.steps), text
+        sustained = results.json["sustained_per_second"] or 0
+        if rejected := {step.offered for step in results.steps if step.offered > sustained and not step.backlog.grows}:
+            rejections += 1
+            reason = re.search(r"not sustained: (.*?) puts/s.* below (\d+) puts/s.* step at (\d+)", text)
+            assert reason and set(map(int, reason[1].split(" and "))) == rejected, text
+            assert min(rejected) > 0.89 * int(reason[2])
+            assert any(step.offered == int(reason[3]) and step.backlog.grows for step in results.steps)
+        else:
+            assert "not sustained" not in text
+    assert rejections > 0
+
+
 def test_the_rate_of_an_objective_is_found_to_a_tenth(random):
     for _ in range(100):
         server = Server(random.uniform(5_000, 60_000))
@@ -153,7 +178,11 @@ def test_the_backlog_of_an_older_raftctl_follows_from_its_timeline():
 def test_a_step_with_errors_misses_the_objective():
     step = Server(15_500).step(500)
     assert Search([step], 20).within_objective
-    assert not Search([Step(step.result | {"errors": {"503 no_leader": 1}})], 20).within_objective
+    results = Server(15_500).search(steps=0, max_p99=20)
+    results.steps.append(Step(step.result | {"errors": {"503 no_leader": 1}}))
+    text = " ".join(results.findings)
+    assert not results.search.within_objective
+    assert "because requests failed: 500 puts/s" in text and "raise --max-p99" not in text
 
 
 def test_the_search_ends_on_a_server_that_serves_almost_nothing():

@@ -59,8 +59,8 @@ def page(results: Results) -> str:
 <div class="charts">{"".join(charts)}</div>
 <div class="table">{_table(results)}</div>
 <p>A step is sustained if its backlog does not grow, apart from one stall, and its rate is at least {RESERVE * 100:g} %
-below the lowest throughput under overload. Latency counts from the time when an operation was due, so it includes the
-wait for a free connection.</p>
+below the throughput in the slowest fifth of any overloaded step. Latency counts from the time when an operation was
+due, so it includes the wait for a free connection.</p>
 </html>"""
 
 

@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import Any
 
 from .failover import Kill
-from .search import Search
+from .search import RESERVE, Search
 from .steps import Step
 from .workload import Workload
 
@@ -49,7 +49,7 @@ class Results:
     @property
     def findings(self) -> list[str]:
         """Sentences for the terminal and the report."""
-        lines = self._limits
+        lines = self._limits + self._rejections
         if (step := self.failover) and (kill := self.kill):
             lines += [
                 f"Killed the leader, {kill.killed}, after {kill.killed_at_ms / 1000:.1f} s at {step.offered:,} "
@@ -81,13 +81,31 @@ class Results:
                 f"{step.p50:.2f} ms and p99 {step.p99:.2f} ms."
             )
         elif self.max_p99 and not self.problems:
-            lines.append(f"No step met the objective, a p99 of {self.max_p99:g} ms. Lower --from, or raise --max-p99.")
+            advice = "" if any(map(search.is_fast_enough, self.steps)) else " Lower --from, or raise --max-p99."
+            lines.append(f"No step met the objective, a p99 of {self.max_p99:g} ms.{advice}")
         if self.saturation is not None:
             lines.append(f"Saturates at {self.saturation:,.0f} {unit} with {self.connections} connections.")
         elif not self.problems:
             lines.append("Not saturated. Raise --from or --steps.")
-        if (bounds := search.open_bounds) and not self.problems:
+        if (bounds := search.untested) and not self.problems:
             lines.append(f"The rates between {bounds[0]:,} and {bounds[1]:,} {unit} are untested. Raise --steps.")
+        return lines
+
+    @property
+    def _rejections(self) -> list[str]:
+        """The reasons against steps whose rate and latency would qualify them for a limit."""
+        search = self.search
+        unit = self.workload.unit
+        lines = []
+        if steps := search.without_reserve:
+            lines.append(
+                f"Steady but not sustained: {_rates(steps)} {unit}. A sustained rate is at least {RESERVE * 100:g} % "
+                f"below {int(search.capacity):,} {unit}, the throughput in the slowest fifth of the step at "
+                f"{search.slowest.offered:,}."
+            )
+        met = search.within_objective.offered if search.within_objective else 0
+        if steps := [step for step in self.steps if step.offered > met and search.is_fast_enough(step)]:
+            lines.append(f"Within the p99, but missed the objective because requests failed: {_rates(steps)} {unit}.")
         return lines
 
     @property
@@ -113,3 +131,7 @@ class Results:
             "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
             "failed_step": self.failed and self.failed.result,
         }
+
+
+def _rates(steps: list[Step]) -> str:
+    return " and ".join(f"{rate:,}" for rate in sorted({step.offered for step in steps}))

@@ -43,9 +43,12 @@ class Search:
     def is_sustained(self, step: Step) -> bool:
         return not step.backlog.grows and (self._ceiling is None or step.offered <= self._ceiling)
 
+    def is_fast_enough(self, step: Step) -> bool:
+        return self.max_p99 is not None and self.is_sustained(step) and step.p99 <= self.max_p99
+
     def meets_objective(self, step: Step) -> bool:
         """A failed operation has no latency, so the step must have none."""
-        return self.max_p99 is not None and self.is_sustained(step) and step.p99 <= self.max_p99 and not step.errors
+        return self.is_fast_enough(step) and not step.errors
 
     @cached_property
     def overloaded(self) -> list[Step]:
@@ -73,25 +76,47 @@ class Search:
         candidates = []
         low = self.sustained.offered if self.sustained else 0
         if self._ceiling is not None and low < CLOSE_TO_CEILING * self._ceiling:
-            candidates.append((low, int(self._capacity)))
+            candidates.append((low, int(self.capacity)))
         if (met := self.within_objective) and met is not self.sustained:
             higher = [step.offered for step in self.steps if step.offered > met.offered]
             candidates.append((met.offered, min(higher, default=met.offered)))
         return next(((low, high) for low, high in candidates if high - low > max(1, RESOLUTION * high)), None)
 
     @property
-    def _capacity(self) -> float:
+    def untested(self) -> tuple[int, int] | None:
+        """`open_bounds`, up to the lowest rate between them that a step has offered."""
+        if not self.open_bounds:
+            return None
+        low, high = self.open_bounds
+        return low, min([high, *(step.offered for step in self.steps if step.offered > low)])
+
+    @property
+    def without_reserve(self) -> list[Step]:
+        """The steps that kept up, but are too close to `capacity` to be sustained."""
+        return [step for step in self.steps if not step.backlog.grows and not self.is_sustained(step)]
+
+    @property
+    def slowest(self) -> Step:
+        """The overloaded step that sets `capacity`. There must be one."""
+        return min(self.overloaded, key=_lowest_throughput)
+
+    @property
+    def capacity(self) -> float:
         """The lowest throughput of an overloaded step, since a long run meets the machine's slow phases too."""
-        return min(min(step.backlog.lowest_throughput, step.offered) for step in self.overloaded)
+        return _lowest_throughput(self.slowest)
 
     @cached_property
     def _ceiling(self) -> int | None:
         """The highest rate that leaves the reserve; None until a step has overloaded the cluster."""
-        return _rounded((1 - RESERVE) * self._capacity) if self.overloaded else None
+        return _rounded((1 - RESERVE) * self.capacity) if self.overloaded else None
 
 
 def _rate(step: Step) -> int:
     return step.offered
+
+
+def _lowest_throughput(step: Step) -> float:
+    return min(step.backlog.lowest_throughput, step.offered)
 
 
 def _rounded(rate: float) -> int:
