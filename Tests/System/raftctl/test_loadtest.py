@@ -9,6 +9,7 @@ from signal import SIGHUP, SIGINT, SIGTERM
 
 import pytest
 from load_test.failover import Kill
+from load_test.steps import seconds
 from testbed import manual
 from testbed.ports import free_ports
 from testbed.programs import REPOSITORY
@@ -213,6 +214,28 @@ def test_a_secured_cluster_needs_the_variables_of_raftctl(programs, tmp_path, mo
 
 
 @pytest.mark.extended
+def test_the_flags_that_raftctl_advises_exist(programs, tmp_path):
+    with secure_cluster(programs, tmp_path) as secure:
+        token = tmp_path / "the token"
+        token.touch(0o600)
+        token.write_text(secure.token)
+        flags = ["--endpoints", f"https://{secure.cluster.nodes[0].cluster_address}", "--timeout=3s"]
+        for flag, value in [("--ca", secure.authority.file), ("--token-file", token)]:
+            status, output = load(*flags)
+            assert status != 0 and f"with {flag}" in output, output
+            flags += [flag, value]
+        status, output = load(*flags, "--timeout=1m")
+        assert status == 0 and "on node1, node2, node3" in output, output
+
+
+def test_the_spellings_of_raftctl_and_the_abbreviations_of_releases_work(member):
+    status, output = load("--e", member.cluster_address, "--duration=1s1ms", "--insecure", "--c=2", "--s=1")
+    assert status == 0, output
+    assert (written()[0]["duration"], written()[0]["connections"]) == (2, 2)
+    assert [seconds(text) for text in ("7", "7s", "2m", "1h30m", "1d", "1000ms")] == [7, 7, 120, 5400, 86_400, 1]
+
+
+@pytest.mark.extended
 def test_an_unreachable_cluster_gets_no_report(folder):
     address = f"127.0.0.1:{free_ports(1)[0]}"
     status, output = load("--endpoints", address)
@@ -228,6 +251,13 @@ def test_an_unreachable_cluster_gets_no_report(folder):
         "--steps=0",
         "--duration=0",
         "--duration=soon",
+        "--duration=1.5s",
+        "--duration=1m30",
+        "--duration=2d",
+        "--timeout=2h",
+        "--token-file=token",
+        "--ca=ca.pem",
+        "--insecure",
         "--connections=-1",
         "--value-size=23",
         "--workload=heaps",

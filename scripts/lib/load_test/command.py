@@ -6,34 +6,28 @@ Exit status 1 if a write is missing, duplicated or out of order, a node cannot b
 RAFTD_BIN_DIR names a folder with the binaries; without it, they are built.
 """
 
-import argparse
 import json
-import math
 import os
 import shutil
 import sys
 import tempfile
-from contextlib import suppress
 from pathlib import Path
 
 from testbed.cluster import Cluster
 from testbed.node import NodeFailure
 from testbed.programs import REPOSITORY, Programs, find_programs
-from testbed.running import Arguments, run
+from testbed.running import run
 
 from . import report
-from .driver import MAX_OPERATIONS, Driver, Stopped
+from .driver import Driver, Stopped
+from .options import parse
 from .results import Results
-from .steps import add_options
-from .workload import DEFAULT_READS, DEFAULT_SESSIONS, NAMES
 
-STEPS = 12
-STEPS_WITH_OBJECTIVE = 16
 TIMING_VARIABLES = {"RAFTD_HEARTBEAT_INTERVAL", "RAFTD_ELECTION_TIMEOUT_MIN", "RAFTD_ELECTION_TIMEOUT_MAX"}
 
 
 def main() -> int:
-    options = parse()
+    options = parse(__doc__)
     binaries = find_binaries("raftctl") if options.endpoints else find_binaries("raftd", "raftctl")
     driver = Driver(binaries[-1], options)
     results = driver.results
@@ -94,72 +88,6 @@ def save(results: Results, folder: Path) -> None:
         except OSError as error:
             sys.exit(f"scripts/loadtest: cannot write {path}: {error.strerror}. Choose another --output-dir.")
         print(f"Wrote {path}")
-
-
-def milliseconds(text: str) -> float:
-    with suppress(ValueError):
-        if 0 < (value := float(text.removesuffix("ms"))) < math.inf:
-            return value
-    raise argparse.ArgumentTypeError(f"expected a positive number of milliseconds, such as 20, not {text!r}")
-
-
-def parse() -> argparse.Namespace:
-    parser = Arguments(__doc__)
-    parser.add_argument(
-        "--endpoints",
-        metavar="LIST",
-        help="addresses of a running cluster, with RAFTCTL_CA and RAFTCTL_TOKEN_FILE if it is secured "
-        "(default: start three nodes)",
-    )
-    parser.add_argument("--kill-leader", action="store_true", help="add a step that kills the leader; own nodes only")
-    parser.add_argument(
-        "--workload",
-        choices=NAMES,
-        help="puts of keys; puts mixed with linearizable reads; or agents' turns, which each append a step with heap "
-        "tags to a session log and read its tail (default: puts, or mixed with --reads)",
-    )
-    parser.add_argument("--reads", type=int, metavar="PERCENT", help=f"of mixed (default: {DEFAULT_READS})")
-    parser.add_argument("--sessions", type=int, metavar="N", help=f"logs of sessions (default: {DEFAULT_SESSIONS})")
-    parser.add_argument(
-        "--max-p99",
-        type=milliseconds,
-        metavar="MS",
-        help=f"also find the highest rate with this p99 latency; --steps is then {STEPS_WITH_OBJECTIVE} by default",
-    )
-    add_options(parser, steps=STEPS)
-    # Released programs may abbreviate --steps so, which --sessions would make ambiguous.
-    parser.add_argument("--s", type=int, dest="steps", help=argparse.SUPPRESS)
-    parser.add_argument("--value-size", type=int, default=256, metavar="N", help="bytes per value (default: 256)")
-    parser.add_argument("--output-dir", type=Path, default=Path(), metavar="DIR", help="for the results (default: .)")
-    options = parser.parse_args(namespace=argparse.Namespace(steps=None))
-    if options.steps is None:
-        options.steps = STEPS_WITH_OBJECTIVE if options.max_p99 else STEPS
-
-    if options.endpoints == "":
-        parser.error("--endpoints is empty: give HOST:PORT, or omit it to start three nodes")
-    if options.endpoints and options.kill_leader:
-        parser.error("--kill-leader works only on the test's own nodes: omit it or --endpoints")
-    if options.reads is not None and options.workload in ("puts", "sessions"):
-        parser.error(f"--workload {options.workload} has no --reads: omit it, or give --workload mixed")
-    if options.sessions is not None and options.workload != "sessions":
-        parser.error("--sessions needs --workload sessions")
-    for flag, value, low, high in [
-        ("--duration", options.duration, 1, 86_400),
-        ("--from", options.start, 1, MAX_OPERATIONS // max(options.duration, 1)),
-        ("--steps", options.steps, 1, 100),
-        ("--connections", options.connections, 1, 10_000),
-        ("--value-size", options.value_size, 24, 1 << 20),
-        ("--reads", options.reads, 1, 99),
-        ("--sessions", options.sessions, 1, 1_000_000),
-    ]:
-        if value is not None and not low <= value <= high:
-            parser.error(f"{flag} must be {low} to {high}, not {value}")
-    try:
-        options.output_dir.mkdir(parents=True, exist_ok=True)
-        tempfile.TemporaryFile(dir=options.output_dir).close()
-    except OSError as error:
-        parser.error(f"cannot write to {options.output_dir.absolute()}: {error.strerror}. Choose another --output-dir")
-    return options
 
 
 if __name__ == "__main__":

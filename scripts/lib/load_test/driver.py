@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import shlex
 import signal
 import tempfile
 import time
@@ -13,12 +14,11 @@ from testbed.cluster import Cluster
 
 from .backlog import samples_from_timeline
 from .failover import Kill
+from .options import access_flags
 from .results import Results
-from .steps import HEAD, Step, bench_command
+from .steps import HEAD, MAX_OPERATIONS, Step, bench_command
 from .workload import Workload
 
-MAX_OPERATIONS = 10_000_000
-"""Of one step: the limit of `raftctl bench --keys`."""
 MIN_FAILOVER_RATE = 100
 """In writes per second. Resolves a gap to 10 ms."""
 
@@ -113,7 +113,9 @@ class Driver:
     ) -> Step:
         command = bench_command(self._raftctl, endpoints, self._options, rate)
         command += self._workload.flags(min(rate * self._options.duration, MAX_OPERATIONS))
-        command += [f"--value-size={self._options.value_size}", "--timeline", "--cleanup"]
+        command += [f"--value-size={self._options.value_size}", "--timeline", "--cleanup", *access_flags(self._options)]
+        if self._options.timeout:
+            command.append(f"--timeout={self._options.timeout}")
         with tempfile.TemporaryFile() as output:
             bench = self._bench = children.start([*command, *flags], stdout=output)
             try:
@@ -141,9 +143,10 @@ class Driver:
             problems.append(f"raftctl bench exited with status {status} {at}. See its message on stderr.")
         may_leave_data = step.leaves_data if step else status < 0
         if may_leave_data and self._options.endpoints:
+            cluster = shlex.join(["--endpoints", endpoints, *access_flags(self._options)])
             problems.append(
                 f"{self._workload.data.capitalize()} may remain under bench/. "
-                f"Delete them: {self._workload.cleanup_command} --endpoints {endpoints}"
+                f"Delete them: {self._workload.cleanup_command} {cluster}"
             )
         raise Stopped(self.interrupted_status or max(status, 1), *problems)
 

@@ -1,6 +1,8 @@
 """One run of `raftctl bench` at a fixed rate."""
 
 import argparse
+import re
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -11,6 +13,9 @@ from .backlog import Backlog
 ROW = "{:>12}  {:>12}  {:>9}  {:>9}  {:>7}"
 COLUMNS = ("offered/s", "achieved/s", "p50 ms", "p99 ms", "errors")
 HEAD = ROW.format(*COLUMNS)
+MAX_OPERATIONS = 10_000_000
+"""Of one step: the limit of `raftctl bench --keys`."""
+MILLISECONDS_BY_UNIT = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 
 
 @dataclass(frozen=True)
@@ -74,14 +79,25 @@ def bench_command(raftctl: Path, endpoints: str, options: argparse.Namespace, ra
     ]
 
 
+def seconds(text: str) -> int:
+    """A time as raftctl reads it, such as 5, 2m or 1h30m, rounded up to whole seconds."""
+    with suppress(ValueError):
+        return int(text)
+    term = f"([0-9]+)({'|'.join(MILLISECONDS_BY_UNIT)})"
+    if not re.fullmatch(f"({term})+", text):
+        raise argparse.ArgumentTypeError(f"expected whole seconds or a time with a unit, such as 2m, not {text!r}")
+    return (sum(int(count) * MILLISECONDS_BY_UNIT[unit] for count, unit in re.findall(term, text)) + 999) // 1000
+
+
 def add_options(parser: argparse.ArgumentParser, steps: int) -> None:
     """`steps` is the default of --steps."""
     for flag, name, metavar, default, text in [
         ("--from", "start", "RATE", 500, "operations per second in the first step"),
         ("--steps", "steps", "N", steps, "the maximum number of steps"),
-        ("--duration", "duration", "S", 5, "seconds per step"),
+        ("--duration", "duration", "TIME", 5, "of each step, in seconds or with a unit, such as 2m"),
         ("--connections", "connections", "C", 64, "the maximum number of operations in flight"),
     ]:
+        kind = seconds if metavar == "TIME" else int
         parser.add_argument(
-            flag, type=int, dest=name, metavar=metavar, default=default, help=f"{text} (default: {default})"
+            flag, type=kind, dest=name, metavar=metavar, default=default, help=f"{text} (default: {default})"
         )

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/loadtest [--endpoints LIST] [--from RATE] [--steps N] [--duration S]
+"""Usage: scripts/measure/loadtest [--endpoints LIST] [--from RATE] [--steps N] [--duration TIME]
 
 Loads a running cluster by steps, each of twice the rate of the one before, and says where it saturates: where less than
 95 % of what is offered is acknowledged, or the 99th percentile exceeds ten times that of the first step. Each step
