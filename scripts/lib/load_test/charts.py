@@ -1,14 +1,20 @@
-"""Line charts as inline SVG. The report's style sheet colours them."""
+"""Line charts as inline SVG. The report's style sheet colours them.
+
+Horizontal positions are percentages, so that a chart fits any width while its text keeps its size."""
 
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-WIDTH = 520
-HEIGHT = 300
+HEIGHT = 314
 LEFT = 62
-TOP = 30
+"""The margin that the style sheet must leave for the labels of the y axis."""
+TOP = 44
 BOTTOM = HEIGHT - 46
+MAX_TICK_LABELS = 7
+MAX_DOTS = 30
+MIN_BAND_PERCENT = 0.3
+"""Keeps a short range visible."""
 
 
 @dataclass(frozen=True)
@@ -34,7 +40,7 @@ class Axis:
     def place(self, value: float, start: float, end: float) -> float:
         """The value's coordinate, if the axis is drawn from `start` to `end`."""
         low, high, at = (math.log(x) if self.is_logarithmic else x for x in (self.ticks[0], self.ticks[-1], value))
-        return round(start + (end - start) * ((at - low) / (high - low) if high > low else 0.5), 1)
+        return round(start + (end - start) * ((at - low) / (high - low) if high > low else 0.5), 2)
 
 
 @dataclass(frozen=True)
@@ -58,39 +64,61 @@ class Mark:
 
 def chart(title: str, x: Axis, y: Axis, lines: list[Line], marks: Sequence[Mark] = (), columns: int = 1) -> str:
     """`columns` is the width in the report's grid."""
-    width = WIDTH * columns
-    right = width - 24
     parts = []
-    legend = "".join(f'<span class="{line.style}">{line.name}</span>' for line in lines)
+    legend = [f'<span class="{line.style}">{line.name}</span>' for line in lines]
     for mark in marks:
-        start = x.place(mark.start, LEFT, right)
-        if mark.end is None:
-            parts.append(f'<path class="event" d="M{start} {TOP - 20}V{BOTTOM}"/>')
-            parts.append(_text(start + (5 if mark.style == "start" else -5), TOP - 10, mark.name, mark.style))
-        else:
-            end = x.place(mark.end, LEFT, right)
-            parts.append(f'<path class="band {mark.style}" d="M{start} {TOP}H{end}V{BOTTOM}H{start}z"/>')
-            legend += f'<span class="band {mark.style}">{mark.name}</span>'
-    for tick in y.ticks:
-        at = y.place(tick, BOTTOM, TOP)
-        parts += [f'<path class="grid" d="M{LEFT} {at}H{right}"/>', _text(LEFT - 8, at + 4, _short(tick), "end")]
-    for tick in x.ticks[:: math.ceil(len(x.ticks) / 10)]:
-        parts.append(_text(x.place(tick, LEFT, right), BOTTOM + 18, _short(tick)))
-    parts.append(_text((LEFT + right) / 2, HEIGHT - 6, x.title))
-    parts.append(f'<g transform="rotate(-90)">{_text(-(TOP + BOTTOM) / 2, 14, y.title)}</g>')
+        if mark.end is not None:
+            start = x.place(mark.start, 0, 100)
+            width = max(MIN_BAND_PERCENT, x.place(mark.end, 0, 100) - start)
+            box = f'x="{start}%" width="{width:.2f}%" y="{TOP}" height="{BOTTOM - TOP}"'
+            parts.append(f'<rect class="band {mark.style}" {box}/>')
+            legend.append(f'<span class="band {mark.style}">{mark.name}</span>')
+    parts += _events([mark for mark in marks if mark.end is None], x) + _axes(x, y)
     for line in lines:
-        points = [(x.place(a, LEFT, right), y.place(b, BOTTOM, TOP)) for a, b in line.points]
-        parts.append(f'<polyline class="{line.style}" points="{" ".join(f"{a},{b}" for a, b in points)}"/>')
-        if line.style != "guide" and len(points) <= 100:
-            parts += [f'<circle class="{line.style}" cx="{a}" cy="{b}" r="3"/>' for a, b in points]
+        parts += _line(line, x, y)
     return (
-        f'<figure class="columns-{columns}"><figcaption><h2>{title}</h2>{legend}</figcaption>'
-        f'<svg viewBox="0 0 {width} {HEIGHT}" role="img" aria-label="{title}">{"".join(parts)}</svg></figure>'
+        f'<figure class="columns-{columns}"><figcaption><h2>{title}</h2>{"".join(dict.fromkeys(legend))}</figcaption>'
+        f'<svg width="100%" height="{HEIGHT}" role="img" aria-label="{title}">{"".join(parts)}</svg></figure>'
     )
 
 
-def _text(x: float, y: float, text: str, anchor: str = "middle") -> str:
-    return f'<text x="{x}" y="{y}" text-anchor="{anchor}">{text}</text>'
+def _events(marks: list[Mark], x: Axis) -> list[str]:
+    """The labels alternate between two rows, so that neighbours do not overlap in a narrow chart."""
+    parts = []
+    for number, mark in enumerate(marks):
+        at = f"{x.place(mark.start, 0, 100)}%"
+        baseline = TOP - 12 - 16 * (number % 2)
+        indent = {"start": 5, "middle": 0, "end": -5}[mark.style]
+        top = baseline - 10 if indent else baseline + 4
+        parts.append(f'<line class="event" x1="{at}" x2="{at}" y1="{top}" y2="{BOTTOM}"/>')
+        parts.append(_text(at, baseline, mark.name, mark.style, indent))
+    return parts
+
+
+def _axes(x: Axis, y: Axis) -> list[str]:
+    parts = []
+    for tick in y.ticks:
+        at = y.place(tick, BOTTOM, TOP)
+        parts += [f'<line class="grid" x2="100%" y1="{at}" y2="{at}"/>', _text(-8, at + 4, _short(tick), "end")]
+    for tick in x.ticks[:: math.ceil(len(x.ticks) / MAX_TICK_LABELS)]:
+        parts.append(_text(f"{x.place(tick, 0, 100)}%", BOTTOM + 18, _short(tick)))
+    parts.append(_text("50%", HEIGHT - 6, x.title))
+    parts.append(f'<g transform="rotate(-90)">{_text(-(TOP + BOTTOM) / 2, 14 - LEFT, y.title)}</g>')
+    return parts
+
+
+def _line(line: Line, x: Axis, y: Axis) -> list[str]:
+    points = [(x.place(a, 0, 100), y.place(b, BOTTOM, TOP)) for a, b in line.points]
+    polyline = f'<polyline class="{line.style}" points="{" ".join(f"{a},{b}" for a, b in points)}"/>'
+    # A polyline takes no percentages, so it is stretched.
+    parts = [f'<svg viewBox="0 0 100 {HEIGHT}" preserveAspectRatio="none" aria-hidden="true">{polyline}</svg>']
+    if line.style != "guide" and len(points) <= MAX_DOTS:
+        parts += [f'<circle class="{line.style}" cx="{a}%" cy="{b}" r="3"/>' for a, b in points]
+    return parts
+
+
+def _text(x: float | str, y: float, text: str, anchor: str = "middle", indent: int = 0) -> str:
+    return f'<text x="{x}" dx="{indent}" y="{y}" text-anchor="{anchor}">{text}</text>'
 
 
 def _short(number: float) -> str:

@@ -1,10 +1,11 @@
 """The report: one HTML file without scripts or external resources."""
 
 import math
+from collections.abc import Sequence
 from html import escape
 
 from .backlog import INTERVALS_PER_SECOND
-from .charts import Axis, Line, Mark, chart
+from .charts import LEFT, Axis, Line, Mark, chart
 from .failover import Kill
 from .results import Results
 from .search import RESERVE, Search
@@ -13,17 +14,19 @@ from .workload import Workload
 
 STYLE = """
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
-body { max-width: 1080px; margin: 2rem auto; padding: 0 1rem }
+body { max-width: 1080px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
 h1, h2, figure { margin: 0 }
 h2 { font-size: 1.1rem }
 .problem { border-left: 4px solid #d33; background: #d332; padding: .5rem 1rem; white-space: pre-wrap }
 .charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(400px, 100%), 1fr)); gap: 2rem }
-.charts, .table { margin: 2rem 0 1rem; overflow-x: auto }
-.columns-2 { grid-column: 1 / -1; min-width: 700px }
-figcaption { display: flex; gap: 1rem; align-items: baseline }
+.charts, table { margin: 2rem 0 1rem }
+.columns-2 { grid-column: 1 / -1 }
+svg { overflow: visible }
+figure > svg { width: calc(100% - var(--left) - 20px); margin-left: var(--left) }
+figcaption { display: flex; flex-wrap: wrap; gap: 0 1rem; align-items: baseline }
 figcaption span::before { content: ""; display: inline-block; width: 1rem; margin: .3rem; border-top: 2px solid }
 text, circle { fill: currentColor; font-size: 13px }
-polyline { fill: none; stroke: currentColor; stroke-width: 2 }
+polyline { fill: none; stroke: currentColor; stroke-width: 2; vector-effect: non-scaling-stroke }
 .first { color: #2b7bd6 }
 .second { color: #c9620a }
 .guide { color: #808080; stroke-dasharray: 5 4 }
@@ -31,11 +34,18 @@ polyline { fill: none; stroke: currentColor; stroke-width: 2 }
 .event { stroke: currentColor; stroke-dasharray: 2 2 }
 .failover { color: #d33 }
 .longest { color: #808080 }
-path.band { fill: currentColor; opacity: .3 }
+rect.band { fill: currentColor; opacity: .3 }
 figcaption .band::before { border-top-width: 10px; margin-block: 0; opacity: .4 }
-table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; white-space: nowrap }
-th, td { padding: .3rem .5rem; border-bottom: 1px solid #8884; text-align: right }
-tr > :nth-last-child(-n + 3) { text-align: left; white-space: normal }
+table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums }
+th, td { padding: .3rem .5rem; border-bottom: 1px solid #8884; text-align: right; white-space: nowrap }
+.text { text-align: left; white-space: normal }
+@media (max-width: 800px) {
+  tr { display: grid; grid-template-columns: repeat(5, 1fr); padding: .3rem 0; border-bottom: 1px solid #8884 }
+  th, td { padding: 0 .1rem; border: 0; font-size: .8rem; white-space: normal }
+  th.text { display: none }
+  td.text { grid-column: 1 / -1 }
+  td.text::before { content: attr(data-label) ": "; color: #808080 }
+}
 """
 
 
@@ -49,7 +59,7 @@ def page(results: Results) -> str:
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>raftd load test</title>
-<style>{STYLE}</style>
+<style>:root {{ --left: {LEFT}px }}{STYLE}</style>
 <h1>raftd load test</h1>
 <p>{results.workload.description}<br>
 {escape(target)} · {results.value_size:,}-byte values · {results.connections} connections ·
@@ -57,7 +67,7 @@ def page(results: Results) -> str:
 {"".join(f'<p class="problem">{escape(problem)}</p>' for problem in results.problems)}
 <ul>{"".join(f"<li>{escape(finding)}</li>" for finding in results.findings)}</ul>
 <div class="charts">{"".join(charts)}</div>
-<div class="table">{_table(results)}</div>
+{_steps_table(results)}
 <p>A step is sustained if its backlog does not grow, apart from one stall, and its rate is at least {RESERVE * 100:g} %
 below the throughput in the slowest fifth of any overloaded step. Latency counts from the time when an operation was
 due, so it includes the wait for a free connection.</p>
@@ -117,7 +127,8 @@ def _failover_chart(step: Step, kill: Kill, workload: Workload) -> str:
     ]
     return chart(
         "Failover",
-        Axis.linear("seconds since the load began", max(seconds, kill.restarted_at_ms / 1000)),
+        # The last label needs a fifth of a narrow chart.
+        Axis.linear("seconds since the load began", max(seconds, 1.25 * kill.restarted_at_ms / 1000)),
         Axis.linear(f"{workload.write}s/s, per 100 ms", max([offered, *rates])),
         [
             Line("offered", "guide", [(0, offered), (seconds, offered)]),
@@ -130,15 +141,15 @@ def _failover_chart(step: Step, kill: Kill, workload: Workload) -> str:
     )
 
 
-def _table(results: Results) -> str:
-    rows = [_row("th", [*COLUMNS, "loaded", "checked", "result"])]
+def _steps_table(results: Results) -> str:
+    rows = []
     search = results.search
     outcomes = [(step, _outcome(step, search)) for step in sorted(results.steps, key=lambda step: step.offered)]
     for step, outcome in [*outcomes, (results.failover, "leader killed"), (results.failed, "failed")]:
         if step:
             nodes = [", ".join(sorted(step.result.get(field) or ["none"])) for field in ("loaded", "checked")]
-            rows.append(_row("td", [*step.cells, *nodes, step.result["stopped"] or outcome]))
-    return f"<table>{''.join(rows)}</table>"
+            rows.append([*step.cells, *nodes, step.result["stopped"] or outcome])
+    return _table([*COLUMNS, "loaded", "checked", "result"], rows, numbers=COLUMNS)
 
 
 def _outcome(step: Step, search: Search) -> str:
@@ -151,5 +162,12 @@ def _outcome(step: Step, search: Search) -> str:
     return "sustained, misses the objective" if search.max_p99 and not search.meets_objective(step) else "sustained"
 
 
-def _row(tag: str, cells: list[str]) -> str:
-    return f"<tr>{''.join(f'<{tag}>{escape(cell)}</{tag}>' for cell in cells)}</tr>\n"
+def _table(columns: list[str], rows: list[list[str]], numbers: Sequence[str]) -> str:
+    """On a narrow screen, the five columns of `numbers` share a line, and each other cell gets its own."""
+    attributes = ["" if column in numbers else f' class="text" data-label="{column}"' for column in columns]
+
+    def row(tag: str, cells: list[str]) -> str:
+        parts = (f"<{tag}{more}>{escape(cell)}</{tag}>" for more, cell in zip(attributes, cells, strict=True))
+        return f"<tr>{''.join(parts)}</tr>\n"
+
+    return f"<table>{row('th', columns)}{''.join(row('td', cells) for cells in rows)}</table>"
