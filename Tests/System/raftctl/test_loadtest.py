@@ -286,7 +286,7 @@ def test_the_measuring_script_prints_its_table_and_the_guide_deletes_its_keys(pr
 
     monkeypatch.setenv("PATH", str(programs.raftctl.parent), prepend=os.pathsep)
     monkeypatch.setenv("RAFTCTL_ENDPOINTS", member.cluster_address)
-    *_, workload, cleanup = manual.blocks("docs/operations/load-testing.md")
+    workload, cleanup = (each for each in manual.blocks("docs/operations/load-testing.md") if "raftctl bench" in each)
     for command in (cleanup, workload):
         output_of("bash", "-c", command)
         assert keys(member) == []
