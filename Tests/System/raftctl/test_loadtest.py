@@ -48,7 +48,7 @@ def written():
 
 
 def charts(report):
-    return re.findall(r'<svg [^>]*aria-label="(\w+)"', report)
+    return re.findall(r'<svg [^>]*aria-label="([\w ]+)"', report)
 
 
 def keys(node, token=None):
@@ -131,6 +131,65 @@ def test_a_killed_leader_shows_as_a_gap(workload):
     assert_own_nodes_are_gone(output)
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("flags", ["--workload=puts", "--workload=mixed", "--workload=sessions --kill-leader"])
+def test_a_resize_costs_no_request_and_is_verified_on_the_new_members(flags):
+    status, output = load("--join-leave", "--duration=3", *flags.split())
+    assert status == 0, output
+    results, report = written()
+    resize = results["resize"]
+    changes = resize["changes"]
+    kinds = [(change["action"], change["was_leader"]) for change in changes]
+    assert kinds == [("join", False), ("join", False), ("leave", False), ("leave", True)]
+    joined, removed = ({change["node"] for change in pair} for pair in (changes[:2], changes[2:]))
+    assert joined == {"node4", "node5"} and set(resize["checked"]) == {*NODES, *joined} - removed
+    assert {reason.split()[0] for reason in resize["skipped"]} == removed and "node4" in resize["loaded"]
+    assert resize["errors"] == {} and resize["missing"] == 0 and "Failed requests: 0. Retries" in output
+    assert sum(part["retried"] for part in [resize["baseline"], *changes]) == sum(resize["retries"].values())
+    assert max(part["longest_gap_ms"] for part in [resize["baseline"], *changes]) == resize["longest_gap_ms"]
+    for change in changes:
+        name = f"{change['action']} {change['node']}{' (leader)' * change['was_leader']}"
+        cells = [f"{change['duration_ms']:.0f}", f"{change['longest_gap_ms']:.0f}", f"{change['p99_ms']:.2f}", "0"]
+        assert " ".join([name, *cells]) in " ".join(output.split())
+        assert f">{name}</td><td>{'</td><td>'.join(cells)}<" in report
+        assert 0 < change["requested_at_ms"] < change["requested_at_ms"] + change["duration_ms"]
+        assert change["requested_at_ms"] + change["duration_ms"] < 1000 * resize["seconds"]
+    assert "Resize" in charts(report) and ">node4 joins<" in report and ">leader leaves<" in report
+
+    steps = [*results["steps"], resize, *filter(None, [results["failover"]])]
+    assert len(steps) == 2 + ("--kill-leader" in flags) and not any("intervals" in step for step in steps)
+    assert results["verified_writes"] == sum(step["acknowledged"] for step in steps)
+    assert f"on node1, node2, node3, then on {', '.join(sorted(resize['checked']))}, and" in output
+    assert_own_nodes_are_gone(output)
+
+
+def wrapped(programs, tmp_path, monkeypatch, name, commands):
+    """Makes the script run these commands of bash before the binary `name`."""
+    folder = tmp_path / "bin"
+    folder.mkdir()
+    for binary in (programs.raftd, programs.raftctl):
+        (folder / binary.name).write_text(f'#!/bin/bash\n{commands * (binary.name == name)}\nexec "{binary}" "$@"\n')
+        (folder / binary.name).chmod(0o755)
+    monkeypatch.setenv("RAFTD_BIN_DIR", str(folder))
+
+
+@pytest.mark.extended
+def test_a_rejected_change_fails_the_test(programs, tmp_path, monkeypatch):
+    wrapped(programs, tmp_path, monkeypatch, "raftd", 'set -- "${@/--node-id=node5/--node-id=other}"')
+    status, output = load("--join-leave")
+    assert status == 1 and "POST /raft/join of node5 failed: 409" in output and "Verified" not in output, output
+    results, _ = written()
+    assert results["resize"] is None and results["failed_step"]["missing"] == 0
+    assert_own_nodes_are_gone(output)
+
+
+def test_a_raftctl_without_retries_is_rejected_before_any_step(programs, tmp_path, monkeypatch, folder):
+    wrapped(programs, tmp_path, monkeypatch, "raftctl", 'echo "USAGE: raftctl bench [--rate <n>]"; exit')
+    status, output = load("--join-leave")
+    assert status == 1 and "too old for --join-leave" in output and "Starting" not in output, output
+    assert list(folder.iterdir()) == []
+
+
 def test_longer_gaps_before_and_after_are_not_the_failover(random):
     for _ in range(200):
         # In milliseconds. Committed puts are acknowledged shortly after the kill at 1,000.
@@ -169,9 +228,9 @@ def test_a_signal_leaves_no_keys(member, spawn, signal, workload):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("moment", ["pass --endpoints", "Killing the leader"])
+@pytest.mark.parametrize("moment", ["pass --endpoints", "Killing the leader", "Growing"])
 def test_control_c_leaves_no_process_and_no_data(spawn, moment):
-    script = spawn(SCRIPT, *SHORT, "--kill-leader", "--duration=5")
+    script = spawn(SCRIPT, *SHORT, "--join-leave" if moment == "Growing" else "--kill-leader", "--duration=5")
     script.wait_for(moment)
     os.killpg(script.process.pid, SIGINT)
     assert script.wait() == 130, script.output
@@ -268,6 +327,7 @@ def test_an_unreachable_cluster_gets_no_report(folder):
         "--max-p99=nan",
         "--endpoints=",
         "--kill-leader --endpoints=127.0.0.1:0",
+        "--join-leave --endpoints=127.0.0.1:0",
         "--output-dir=/dev/null/results",
     ],
 )

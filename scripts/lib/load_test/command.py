@@ -1,4 +1,4 @@
-"""Usage: scripts/loadtest [--endpoints LIST | --kill-leader] [OPTION]...
+"""Usage: scripts/loadtest [--endpoints LIST | [--kill-leader] [--join-leave]] [OPTION]...
 
 Finds the highest rate that the cluster sustains: doubles the load until the backlog grows, and then bisects. Each step
 verifies every acknowledged write on every node, and deletes its data. Writes the results as JSON and as an HTML report.
@@ -6,6 +6,7 @@ Exit status 1 if a write is missing, duplicated or out of order, a node cannot b
 RAFTD_BIN_DIR names a folder with the binaries; without it, they are built.
 """
 
+import argparse
 import json
 import os
 import shutil
@@ -20,6 +21,7 @@ from testbed.running import run
 
 from . import report
 from .driver import Driver, Stopped
+from .membership import FOUNDERS, SPARES, founders
 from .options import parse
 from .results import Results
 
@@ -37,7 +39,7 @@ def main() -> int:
             print(f"Loading the cluster at {options.endpoints}.", flush=True)
             driver.raise_load(options.endpoints)
         else:
-            load_own_nodes(driver, Programs(*binaries), options.kill_leader)
+            load_own_nodes(driver, Programs(*binaries), options)
     except Stopped as stopped:
         results.problems += stopped.problems
         status = stopped.status
@@ -63,21 +65,25 @@ def find_binaries(*names: str) -> list[Path]:
     return find_programs(*names)
 
 
-def load_own_nodes(driver: Driver, programs: Programs, kills_leader: bool) -> None:
+def load_own_nodes(driver: Driver, programs: Programs, options: argparse.Namespace) -> None:
+    if options.join_leave:
+        driver.require_retries()
     # The shell's settings may belong to a real cluster.
     for name in os.environ.keys() - TIMING_VARIABLES:
         if name.startswith(("RAFTD_", "RAFTCTL_")):
             del os.environ[name]
     with (
         tempfile.TemporaryDirectory(prefix="raftd-loadtest-") as data,
-        Cluster.on_free_ports(programs, Path(data)) as cluster,
+        Cluster.on_free_ports(programs, Path(data), count=FOUNDERS + SPARES, founders=FOUNDERS) as cluster,
     ):
         print(f"Starting three nodes in {data}. To load a running cluster instead, pass --endpoints.", flush=True)
-        cluster.start()
+        cluster.start(cluster.nodes[:FOUNDERS])
         cluster.wait_upgraded()
-        driver.raise_load(cluster.endpoints)
-        if kills_leader:
+        driver.raise_load(founders(cluster))
+        if options.kill_leader:
             driver.fail_over(cluster)
+        if options.join_leave:
+            driver.resize(cluster)
 
 
 def save(results: Results, folder: Path) -> None:

@@ -4,23 +4,28 @@ import argparse
 import json
 import shlex
 import signal
+import subprocess
 import tempfile
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from testbed import children
 from testbed.cluster import Cluster
+from testbed.node import NodeFailure
 
 from .backlog import samples_from_timeline
+from .changes import Change, Resize
 from .failover import Kill
+from .membership import CHANGE_SECONDS, SPARES, Membership, founders
 from .options import access_flags
 from .results import Results
 from .steps import HEAD, MAX_OPERATIONS, Step, bench_command
 from .workload import Workload
 
-MIN_FAILOVER_RATE = 100
-"""In writes per second. Resolves a gap to 10 ms."""
+MIN_WRITE_RATE = 100
+"""Per second, during a kill or a change of membership. Resolves a gap to 10 ms."""
 
 
 class Stopped(Exception):
@@ -70,18 +75,13 @@ class Driver:
 
     def fail_over(self, cluster: Cluster) -> None:
         """Kills the leader after a third of a step, and restarts it after the election. Raises Stopped."""
-        sustained = self.results.search.sustained
-        best = sustained.offered if sustained else int(min(step.achieved for step in self.results.steps))
-        write_percent = 100 - self._workload.reads
-        rate = max(MIN_FAILOVER_RATE * 100 // write_percent, best // 2)
+        rate = self._moderate_rate
         count = rate * self._options.duration
-        kill_index = cluster.wait_caught_up() + count * write_percent // 100 // 3
+        kill_index = cluster.wait_caught_up(cluster.running) + self._writes_among(count) // 3
         kills: list[tuple[str, int, int]] = []
 
         def kill_leader(bench: children.Child) -> None:
-            while bench.poll() is None and (cluster.nodes[0].status() or {}).get("commit_index", 0) < kill_index:
-                time.sleep(0.02)
-            if self._signal or bench.poll() is not None:
+            if not self._reaches(kill_index, cluster, bench):
                 return
             leader = cluster.wait_leader()
             killed_at = time.monotonic_ns()
@@ -91,17 +91,82 @@ class Driver:
             leader.start()
 
         print("Killing the leader during one more step.", flush=True)
-        # With --count, the load outlasts an election of any length.
-        flags = ["--to=followers", "--gaps", f"--count={count}"]
-        step = self._measure(cluster.endpoints, rate, *flags, meanwhile=kill_leader)
-        began, gaps = step.result.pop("started_at_ns"), step.result.pop("gaps_ns")
+        # With a count, the load outlasts an election of any length.
+        step = self._measure(founders(cluster), rate, "--to=followers", "--gaps", count=count, meanwhile=kill_leader)
+        began = step.trace.started_at_ns
         for node, killed_at, restarted_at in kills:
             if killed_at - began < step.result["seconds"] * 1e9:
-                self.results.kill = Kill.locate(node, killed_at - began, restarted_at - began, gaps)
+                self.results.kill = Kill.locate(node, killed_at - began, restarted_at - began, step.trace.gaps_ns)
         if not self.results.kill:
             raise Stopped(1, "The load ended before the leader was killed. Raise --duration.")
         self.results.failover = step
         print(step, flush=True)
+
+    def require_retries(self) -> None:
+        """Raises Stopped unless raftctl can run `resize`."""
+        usage = subprocess.run([self._raftctl, "bench", "--help"], capture_output=True, process_group=0).stdout
+        if b"--retry" not in usage:
+            raise self._too_old("--join-leave")
+
+    def resize(self, cluster: Cluster) -> None:
+        """Changes the members during one step, with a pause before and after each change. Raises Stopped."""
+        rate = self._moderate_rate
+        pause = max(1, self._options.duration / (2 * SPARES + 1))
+        most_seconds = self._options.duration + 2 * SPARES * CHANGE_SECONDS
+        count = min(rate * most_seconds, MAX_OPERATIONS * 100 // (100 - self._workload.reads))
+        first_index = cluster.wait_caught_up(cluster.running) + self._writes_among(int(rate * pause))
+        membership = Membership(cluster)
+        changes: list[Change] = []
+
+        def change_members(bench: children.Child) -> None:
+            if not self._reaches(first_index, cluster, bench):
+                return
+            try:
+                for change in membership.changes():
+                    changes.append(change)
+                    if not self._outlasts(pause, bench):
+                        break
+            except NodeFailure as failure:
+                self.results.problems.append(str(failure))
+            # Ends the load, but not its verification.
+            bench.send_signal(signal.SIGUSR1)
+
+        print("Growing to five nodes and shrinking to three during one more step.", flush=True)
+        step = self._measure(founders(cluster), rate, "--retry", "--gaps", count=count, meanwhile=change_members)
+        if self.results.problems:
+            self.results.failed = step
+            raise Stopped(1)
+        ended_at = step.trace.started_at_ns + step.result["seconds"] * 1e9
+        if len(changes) < 2 * SPARES or changes[-1].completed_at_ns > ended_at:
+            self.results.failed = step
+            raise Stopped(1, "The load ended before the changes of membership did. Rerun on a less busy machine.")
+        self.results.resize = Resize(step, changes)
+        print(step, self.results.resize, sep="\n", flush=True)
+
+    @property
+    def _moderate_rate(self) -> int:
+        """Half of the sustained rate."""
+        sustained = self.results.search.sustained
+        best = sustained.offered if sustained else int(min(step.achieved for step in self.results.steps))
+        return max(MIN_WRITE_RATE * 100 // (100 - self._workload.reads), best // 2)
+
+    def _writes_among(self, operations: int) -> int:
+        return operations * (100 - self._workload.reads) // 100
+
+    def _reaches(self, index: int, cluster: Cluster, bench: children.Child) -> bool:
+        """Waits until the load has committed this index. False if the load ends first."""
+        while bench.poll() is None and (cluster.nodes[0].status() or {}).get("commit_index", 0) < index:
+            time.sleep(0.02)
+        return bench.poll() is None and not self._signal
+
+    def _outlasts(self, seconds: float, bench: children.Child) -> bool:
+        """Waits for that time. False if the load ends first."""
+        with suppress(subprocess.TimeoutExpired):
+            bench.wait(seconds)
+        return bench.poll() is None and not self._signal
+
+    def _too_old(self, feature: str) -> Stopped:
+        return Stopped(1, f"{self._raftctl} is too old for {feature}. Run scripts/build, or change RAFTD_BIN_DIR.")
 
     def _forward(self, number: int, _: object) -> None:
         self._signal = number
@@ -109,11 +174,19 @@ class Driver:
             self._bench.send_signal(number)
 
     def _measure(
-        self, endpoints: str, rate: int, *flags: str, meanwhile: Callable[[children.Child], None] = lambda _: None
+        self,
+        endpoints: str,
+        rate: int,
+        *flags: str,
+        count: int | None = None,
+        meanwhile: Callable[[children.Child], None] = lambda _: None,
     ) -> Step:
+        """The step lasts for `count` operations, or else for --duration."""
         command = bench_command(self._raftctl, endpoints, self._options, rate)
-        command += self._workload.flags(min(rate * self._options.duration, MAX_OPERATIONS))
+        command += self._workload.flags(min(count or rate * self._options.duration, MAX_OPERATIONS))
         command += [f"--value-size={self._options.value_size}", "--timeline", "--cleanup", *access_flags(self._options)]
+        if count:
+            command.append(f"--count={count}")
         if self._options.timeout:
             command.append(f"--timeout={self._options.timeout}")
         with tempfile.TemporaryFile() as output:
@@ -129,7 +202,7 @@ class Driver:
             step = _parse(output.read())
         if step and "backlog" not in step.result:
             if self._workload.reads:
-                raise Stopped(1, f"{self._raftctl} is too old for reads. Run scripts/build, or change RAFTD_BIN_DIR.")
+                raise self._too_old("reads")
             step.result["backlog"] = samples_from_timeline(rate, self._options.duration, step.result["timeline"])
         if step and status == 0 and not self._signal and not step.leaves_data:
             return step
@@ -157,7 +230,7 @@ def _parse(output: bytes) -> Step | None:
         result = json.loads(output)
     except ValueError:
         return None
-    return Step(result) if "acknowledged" in result else None
+    return Step.of(result) if "acknowledged" in result else None
 
 
 def _problems(step: Step, workload: Workload) -> list[str]:

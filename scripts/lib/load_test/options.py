@@ -57,6 +57,11 @@ def _parser(usage: str) -> Arguments:
     )
     parser.add_argument("--kill-leader", action="store_true", help="add a step that kills the leader; own nodes only")
     parser.add_argument(
+        "--join-leave",
+        action="store_true",
+        help="add a step that grows the cluster to five nodes and shrinks it to three; own nodes only",
+    )
+    parser.add_argument(
         "--workload",
         choices=NAMES,
         help="puts of keys; puts mixed with linearizable reads; or agents' turns, which each append a step with heap "
@@ -82,8 +87,9 @@ def _parser(usage: str) -> Arguments:
 def _validate(options: argparse.Namespace, parser: Arguments) -> None:
     if options.endpoints == "":
         parser.error("--endpoints is empty: give HOST:PORT, or omit it to start three nodes")
-    if options.endpoints and options.kill_leader:
-        parser.error("--kill-leader works only on the test's own nodes: omit it or --endpoints")
+    for flag, is_given in [("--kill-leader", options.kill_leader), ("--join-leave", options.join_leave)]:
+        if options.endpoints and is_given:
+            parser.error(f"{flag} works only on the test's own nodes: omit it or --endpoints")
     if not options.endpoints and (flags := access_flags(options)):
         parser.error(f"{flags[0].partition('=')[0]} is for a running cluster: omit it, or give --endpoints")
     if options.reads is not None and options.workload in ("puts", "sessions"):

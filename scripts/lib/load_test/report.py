@@ -4,7 +4,9 @@ import math
 from collections.abc import Sequence
 from html import escape
 
+from . import changes
 from .backlog import INTERVALS_PER_SECOND
+from .changes import Resize
 from .charts import LEFT, Axis, Line, Mark, chart
 from .failover import Kill
 from .results import Results
@@ -12,6 +14,7 @@ from .search import RESERVE, Search
 from .steps import COLUMNS, Step
 from .workload import Workload
 
+TIME_TITLE = "seconds since the load began"
 STYLE = """
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
 body { max-width: 1080px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
@@ -33,6 +36,7 @@ polyline { fill: none; stroke: currentColor; stroke-width: 2; vector-effect: non
 .grid { stroke: #8884 }
 .event { stroke: currentColor; stroke-dasharray: 2 2 }
 .failover { color: #d33 }
+.change { color: #2a9d5c }
 .longest { color: #808080 }
 rect.band { fill: currentColor; opacity: .3 }
 figcaption .band::before { border-top-width: 10px; margin-block: 0; opacity: .4 }
@@ -67,6 +71,7 @@ def page(results: Results) -> str:
 {"".join(f'<p class="problem">{escape(problem)}</p>' for problem in results.problems)}
 <ul>{"".join(f"<li>{escape(finding)}</li>" for finding in results.findings)}</ul>
 <div class="charts">{"".join(charts)}</div>
+{_resize_section(results.resize, results.workload) if results.resize else ""}
 {_steps_table(results)}
 <p>A step is sustained if its backlog does not grow, apart from one stall, and its rate is at least {RESERVE * 100:g} %
 below the throughput in the slowest fifth of any overloaded step. Latency counts from the time when an operation was
@@ -110,10 +115,6 @@ def _limit(name: str, step: Step | None, load: Axis) -> list[Mark]:
 
 
 def _failover_chart(step: Step, kill: Kill, workload: Workload) -> str:
-    offered = step.offered * (100 - workload.reads) / 100
-    # The last interval is incomplete.
-    rates = [count * INTERVALS_PER_SECOND for count in step.result["timeline"][:-1]]
-    seconds = step.result["seconds"]
     marks = [
         Mark(f"{name}: {length:,.0f} ms", style, start / 1000, (start + length) / 1000)
         for name, style, start, length in [
@@ -125,27 +126,57 @@ def _failover_chart(step: Step, kill: Kill, workload: Workload) -> str:
         Mark(f"{kill.killed} killed", "end", kill.killed_at_ms / 1000),
         Mark("restarted", "start", kill.restarted_at_ms / 1000),
     ]
-    return chart(
-        "Failover",
-        # The last label needs a fifth of a narrow chart.
-        Axis.linear("seconds since the load began", max(seconds, 1.25 * kill.restarted_at_ms / 1000)),
-        Axis.linear(f"{workload.write}s/s, per 100 ms", max([offered, *rates])),
-        [
-            Line("offered", "guide", [(0, offered), (seconds, offered)]),
-            Line(
-                "achieved", "first", [((index + 0.5) / INTERVALS_PER_SECOND, rate) for index, rate in enumerate(rates)]
-            ),
-        ],
-        marks,
-        columns=2,
-    )
+    # The last label needs a fifth of a narrow chart.
+    time = Axis.linear(TIME_TITLE, max(step.result["seconds"], 1.25 * kill.restarted_at_ms / 1000))
+    return _writes_chart("Failover", step, workload, time, marks)
+
+
+def _resize_section(resize: Resize, workload: Workload) -> str:
+    marks = []
+    for change in resize.changes:
+        start, end = (milliseconds / 1000 for milliseconds in resize.span_ms(change))
+        label = f"{'leader' if change.was_leader else change.node} {change.action}s"
+        marks += [Mark("change in progress", "change", start, end), Mark(label, "middle", start)]
+    time = Axis.linear(TIME_TITLE, resize.step.result["seconds"])
+    p99s = enumerate(changes.p99_ms([interval]) for interval in resize.step.trace.intervals)
+    latency = Line("p99", "second", [(_middle(index), p99) for index, p99 in p99s if p99])
+    charts = [
+        _writes_chart("Resize", resize.step, workload, time, marks),
+        chart("Latency during the resize", time, _axis("ms, per 100 ms", [latency]), [latency], marks, columns=2),
+    ]
+    return f"""<div class="charts">{"".join(charts)}</div>
+{_table(["change", *changes.COLUMNS], resize.rows, numbers=changes.COLUMNS)}
+<p>A change lasts until every member knows the new voters and their leader. Its other figures cover the time until the
+next change. Clients retry at another member for up to 10 s, which counts as latency.</p>"""
+
+
+def _writes_chart(title: str, step: Step, workload: Workload, time: Axis, marks: list[Mark]) -> str:
+    offered = step.offered * (100 - workload.reads) / 100
+    # The last interval is incomplete.
+    rates = [count * INTERVALS_PER_SECOND for count in step.result["timeline"][:-1]]
+    lines = [
+        Line("offered", "guide", [(0, offered), (step.result["seconds"], offered)]),
+        Line("achieved", "first", [(_middle(index), rate) for index, rate in enumerate(rates)]),
+    ]
+    writes = Axis.linear(f"{workload.write}s/s, per 100 ms", max([offered, *rates]))
+    return chart(title, time, writes, lines, marks, columns=2)
+
+
+def _middle(interval: int) -> float:
+    """In seconds since the load began."""
+    return (interval + 0.5) / INTERVALS_PER_SECOND
 
 
 def _steps_table(results: Results) -> str:
     rows = []
     search = results.search
     outcomes = [(step, _outcome(step, search)) for step in sorted(results.steps, key=lambda step: step.offered)]
-    for step, outcome in [*outcomes, (results.failover, "leader killed"), (results.failed, "failed")]:
+    others = [
+        (results.failover, "leader killed"),
+        (results.resize.step if results.resize else None, "resized"),
+        (results.failed, "failed"),
+    ]
+    for step, outcome in [*outcomes, *others]:
         if step:
             nodes = [", ".join(sorted(step.result.get(field) or ["none"])) for field in ("loaded", "checked")]
             rows.append([*step.cells, *nodes, step.result["stopped"] or outcome])

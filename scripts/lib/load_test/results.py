@@ -4,6 +4,7 @@ from dataclasses import asdict, dataclass, field
 from datetime import datetime
 from typing import Any
 
+from .changes import Resize
 from .failover import Kill
 from .search import RESERVE, Search
 from .steps import Step
@@ -25,6 +26,7 @@ class Results:
     """The steps that passed, in the order in which they ran."""
     failover: Step | None = None
     kill: Kill | None = None
+    resize: Resize | None = None
     failed: Step | None = None
     """The step that failed or was interrupted. No conclusion uses it."""
     problems: list[str] = field(default_factory=list)
@@ -40,7 +42,7 @@ class Results:
 
     @property
     def passed(self) -> list[Step]:
-        return [*self.steps, self.failover] if self.failover else self.steps
+        return [step for step in [*self.steps, self.failover, self.resize and self.resize.step] if step]
 
     @property
     def verified_writes(self) -> int:
@@ -58,12 +60,27 @@ class Results:
                 f"Longest gap in that step, from any cause: {step.result['longest_gap_ms']:,.0f} ms, "
                 f"after {step.result['longest_gap_at_ms'] / 1000:.1f} s.",
             ]
-        if not self.problems:
-            nodes = set.intersection(*(set(step.result["checked"]) for step in self.passed))
+        if resize := self.resize:
+            baseline, *costs = resize.costs
+            cost, change = max(zip(costs, resize.changes, strict=True), key=lambda pair: pair[0].longest_gap_ms)
             lines.append(
-                f"Verified all {self.verified_writes:,} acknowledged writes on {', '.join(sorted(nodes))}, "
-                f"and deleted their {self.workload.data}."
+                f"Grew to five nodes and shrank to three at {resize.step.offered:,} {self.workload.unit}. Longest "
+                f"time without an acknowledged {self.workload.write}: {cost.gap_text} ms, at {change.name}; "
+                f"{baseline.gap_text} ms before the changes. Failed requests: {resize.step.errors:,}. "
+                f"Retries: {sum(resize.step.result['retries'].values()):,}."
             )
+        return lines if self.problems else lines + self._verification
+
+    @property
+    def _verification(self) -> list[str]:
+        """Each step verifies its writes on the nodes that are members at its end."""
+        memberships = dict.fromkeys(", ".join(sorted(step.result["checked"])) for step in self.passed)
+        lines = [
+            f"Verified all {self.verified_writes:,} acknowledged writes on {', then on '.join(memberships)}, "
+            f"and deleted their {self.workload.data}."
+        ]
+        if skipped := dict.fromkeys(node for step in self.passed for node in step.result.get("skipped", [])):
+            lines.append(f"Skipped: {', '.join(skipped)}.")
         return lines
 
     @property
@@ -129,6 +146,7 @@ class Results:
             "verified_writes": self.verified_writes,
             "steps": [step.result | {"sustained": search.is_sustained(step)} for step in by_rate],
             "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
+            "resize": self.resize and self.resize.json,
             "failed_step": self.failed and self.failed.result,
         }
 

@@ -3,7 +3,7 @@
 import argparse
 import re
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, fields
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -19,9 +19,28 @@ MILLISECONDS_BY_UNIT = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86
 
 
 @dataclass(frozen=True)
+class Trace:
+    """The fields that `raftctl bench --gaps` adds. They are too large for the JSON results."""
+
+    started_at_ns: int = 0
+    """Of `time.monotonic_ns`. The other times count from it."""
+    gaps_ns: list[list[int]] = field(default_factory=list)
+    """The start and end of each time of at least 1 ms without an acknowledged write."""
+    intervals: list[dict[str, Any]] = field(default_factory=list)
+    """For each 100 ms: `latencies_ns`, as pairs of a latency and its count, `failed` and `retried`. Since 0.11."""
+
+
+@dataclass(frozen=True)
 class Step:
     result: dict[str, Any]
-    """The JSON output of `raftctl bench`."""
+    """The JSON output of `raftctl bench`, without the trace."""
+    trace: Trace = field(default_factory=Trace)
+
+    @classmethod
+    def of(cls, output: dict[str, Any]) -> "Step":
+        names = {each.name for each in fields(Trace)}
+        trace = Trace(**{name: value for name, value in output.items() if name in names})
+        return cls({name: value for name, value in output.items() if name not in names}, trace)
 
     @property
     def offered(self) -> int:
