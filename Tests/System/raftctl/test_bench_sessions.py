@@ -3,15 +3,16 @@
 import json
 import signal
 import subprocess
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from threading import Thread
 from urllib.parse import quote
 
 import pytest
+from testbed.client import Answer
 from testbed.ports import LOOPBACK, free_ports
 from testbed.support.callers import api
 from testbed.support.commands import output_of, run
 from testbed.support.waiting import eventually
+
+from .relay import Relay
 
 PROBLEMS = ("missing", "duplicated", "reordered")
 
@@ -34,33 +35,16 @@ def append(node, log, heap, tags):
     assert api(node).ask("POST", f"/v1/sessions/{quote(log, safe='')}/entries", json=step).status == 201
 
 
-class Tampering(BaseHTTPRequestHandler):
-    """Relays requests to `server.node`, and passes each append to `server.tamper`."""
+def tampering(tamper):
+    """Returns the function of a `Relay` that passes each append to `tamper`."""
 
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
+    def respond(method, _target, body, forward):
+        if method != "POST":
+            return forward(body)
+        document = tamper(json.loads(body), lambda step: forward(json.dumps(step)).json())
+        return Answer(201, json.dumps(document).encode(), None)
 
-    def relay(self):
-        node = self.server.node
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if self.command == "POST":
-            status = 201
-            content = json.dumps(
-                self.server.tamper(json.loads(body), lambda step: api(node).ask("POST", self.path, json=step).json())
-            ).encode()
-        else:
-            response = api(node).ask(self.command, self.path)
-            status = response.status
-            content = response.body.replace(b":%d" % node.client_port, b":%d" % self.server.server_port)
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(content)))
-        self.end_headers()
-        self.wfile.write(content)
-
-    do_GET = do_POST = do_DELETE = relay
-
-    def log_message(self, *_):
-        pass
+    return respond
 
 
 def planted(fault, target):
@@ -101,14 +85,9 @@ def planted(fault, target):
 )
 def test_the_verification_catches_a_planted_fault(bench, node, cleanup, random, fault, expected):
     """After a lost append, the next one gets the same index."""
-    server = cleanup.enter_context(ThreadingHTTPServer((LOOPBACK, *free_ports(1)), Tampering))
-    server.node = node
-    server.tamper = planted(fault, random.randrange(19))
-    Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    cleanup.callback(server.shutdown)
-
+    relay = Relay(cleanup, node, tampering(planted(fault, random.randrange(19))))
     flags = ["--count=20", "--sessions=1", "--connections=1", "--cleanup", "--output=json"]
-    done = subprocess.run(bench(f"{LOOPBACK}:{server.server_port}", *flags), stdout=subprocess.PIPE)
+    done = subprocess.run(bench(relay.url, *flags), stdout=subprocess.PIPE)
     report = json.loads(done.stdout)
     assert tuple(report[name] for name in PROBLEMS) == expected
     assert report["errors"] == ({"stale read": 1} if fault in ("lost", "swapped", "late") else {})
