@@ -149,7 +149,7 @@ def test_a_resize_costs_no_request_and_is_verified_on_the_new_members(flags):
     assert max(part["longest_gap_ms"] for part in [resize["baseline"], *changes]) == resize["longest_gap_ms"]
     for change in changes:
         name = f"{change['action']} {change['node']}{' (leader)' * change['was_leader']}"
-        cells = [f"{change['duration_ms']:.0f}", f"{change['longest_gap_ms']:.0f}", f"{change['p99_ms']:.2f}", "0"]
+        cells = [f"{change['duration_ms']:.0f}", f"{change['longest_gap_ms']:.0f}", f"{change['p99_ms']:.1f}"]
         assert " ".join([name, *cells]) in " ".join(output.split())
         assert f">{name}</td><td>{'</td><td>'.join(cells)}<" in report
         assert 0 < change["requested_at_ms"] < change["requested_at_ms"] + change["duration_ms"]

@@ -51,6 +51,7 @@ def test_each_change_is_charged_with_its_own_gap_latency_and_failures(random):
             start, stop = gaps[part]
             assert (cost["longest_gap_at_ms"], cost["longest_gap_ms"]) == (start / MS, (stop - start) / MS)
             assert cost["p99_ms"] == latencies[math.ceil(len(latencies) * 99 / 100) - 1] / MS
+            assert cost["max_ms"] == latencies[-1] / MS
             assert cost["failed"] == len(own) - len(latencies)
             assert cost["retried"] == sum(retries for *_, retries in own)
         assert [(each["requested_at_ms"], each["duration_ms"]) for each in document["changes"]] == [
@@ -61,6 +62,6 @@ def test_each_change_is_charged_with_its_own_gap_latency_and_failures(random):
 def test_a_change_without_a_completed_operation_has_no_p99():
     operations = [(at, 2 * MS, 0) for at in range(0, 200 * MS, MS // 2)] + [(700 * MS, None, 9)]
     assert resize_of([200 * MS], operations, 800 * MS).rows == [
-        ["none (baseline)", "-", "<1", "2.00", "0", "0"],
-        ["join node4", "30", "600", "-", "1", "9"],
+        ["none (baseline)", "-", "<1", "2.0", "2.0", "0", "0"],
+        ["join node4", "30", "600", "-", "-", "1", "9"],
     ]

@@ -10,8 +10,8 @@ from .backlog import INTERVALS_PER_SECOND
 from .steps import Step, Trace
 
 INTERVAL_NS = 10**9 // INTERVALS_PER_SECOND
-COLUMNS = ("duration ms", "longest gap ms", "p99 ms", "failed", "retried")
-ROW = "{:<22}  {:>11}  {:>14}  {:>9}  {:>7}  {:>7}"
+COLUMNS = ("duration ms", "longest gap ms", "p99 ms", "max ms", "failed", "retried")
+ROW = "{:<22}  {:>11}  {:>14}  {:>9}  {:>9}  {:>7}  {:>7}"
 
 
 @dataclass(frozen=True)
@@ -42,7 +42,8 @@ class Cost:
     """The longest time without an acknowledged write; 0 if none reached 1 ms."""
     longest_gap_at_ms: float
     p99_ms: float | None
-    """None if no operation completed."""
+    max_ms: float | None
+    """Of the operations' latency; None if none completed."""
     failed: int
     """The operations that failed despite their retries."""
     retried: int
@@ -59,7 +60,8 @@ class Cost:
         return cls(
             longest_gap_ms=length / 1e6,
             longest_gap_at_ms=start / 1e6,
-            p99_ms=p99_ms(intervals),
+            p99_ms=percentile_ms(99, intervals),
+            max_ms=percentile_ms(100, intervals),
             failed=sum(interval["failed"] for interval in intervals),
             retried=sum(interval["retried"] for interval in intervals),
         )
@@ -71,8 +73,8 @@ class Cost:
     @property
     def cells(self) -> list[str]:
         """The values for COLUMNS, from the second."""
-        p99 = "-" if self.p99_ms is None else f"{self.p99_ms:.2f}"
-        return [self.gap_text, p99, str(self.failed), str(self.retried)]
+        latencies = ["-" if latency is None else f"{latency:.1f}" for latency in (self.p99_ms, self.max_ms)]
+        return [self.gap_text, *latencies, str(self.failed), str(self.retried)]
 
 
 @dataclass(frozen=True)
@@ -119,13 +121,13 @@ class Resize:
         return {"baseline": asdict(baseline), "changes": changes} | self.step.result
 
 
-def p99_ms(intervals: list[dict[str, Any]]) -> float | None:
-    """Of the operations that completed in these intervals of a `Trace`; None without any."""
+def percentile_ms(percent: int, intervals: list[dict[str, Any]]) -> float | None:
+    """The latency of the operations that completed in these intervals of a `Trace`; None without any."""
     counts: Counter[int] = Counter()
     for interval in intervals:
         for latency, count in interval["latencies_ns"]:
             counts[latency] += count
-    rank = math.ceil(counts.total() * 99 / 100)
+    rank = math.ceil(counts.total() * percent / 100)
     latencies = sorted(counts)
     totals = accumulate(counts[latency] for latency in latencies)
     return next((latency / 1e6 for latency, total in zip(latencies, totals, strict=True) if total >= rank), None)

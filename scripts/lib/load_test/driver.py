@@ -26,6 +26,8 @@ from .workload import Workload
 
 MIN_WRITE_RATE = 100
 """Per second, during a kill or a change of membership. Resolves a gap to 10 ms."""
+MIN_PAUSE_SECONDS = 2
+"""Between changes. Exceeds a node's default request timeout, so that a request that hangs ends before the next."""
 
 
 class Stopped(Exception):
@@ -111,10 +113,10 @@ class Driver:
     def resize(self, cluster: Cluster) -> None:
         """Changes the members during one step, with a pause before and after each change. Raises Stopped."""
         rate = self._moderate_rate
-        pause = max(1, self._options.duration / (2 * SPARES + 1))
-        most_seconds = self._options.duration + 2 * SPARES * CHANGE_SECONDS
+        pause = max(MIN_PAUSE_SECONDS, self._options.duration // (2 * SPARES + 1))
+        most_seconds = pause + 2 * SPARES * (pause + CHANGE_SECONDS)
         count = min(rate * most_seconds, MAX_OPERATIONS * 100 // (100 - self._workload.reads))
-        first_index = cluster.wait_caught_up(cluster.running) + self._writes_among(int(rate * pause))
+        first_index = cluster.wait_caught_up(cluster.running) + self._writes_among(rate * pause)
         membership = Membership(cluster)
         changes: list[Change] = []
 

@@ -44,8 +44,8 @@ table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nu
 th, td { padding: .3rem .5rem; border-bottom: 1px solid #8884; text-align: right; white-space: nowrap }
 .text { text-align: left; white-space: normal }
 @media (max-width: 800px) {
-  tr { display: grid; grid-template-columns: repeat(5, 1fr); padding: .3rem 0; border-bottom: 1px solid #8884 }
-  th, td { padding: 0 .1rem; border: 0; font-size: .8rem; white-space: normal }
+  tr { display: grid; grid-template-columns: repeat(var(--numbers), 1fr); border-bottom: 1px solid #8884 }
+  th, td { padding: .1rem; border: 0; font-size: .75rem; white-space: normal; overflow-wrap: normal }
   th.text { display: none }
   td.text { grid-column: 1 / -1 }
   td.text::before { content: attr(data-label) ": "; color: #808080 }
@@ -138,7 +138,7 @@ def _resize_section(resize: Resize, workload: Workload) -> str:
         label = f"{'leader' if change.was_leader else change.node} {change.action}s"
         marks += [Mark("change in progress", "change", start, end), Mark(label, "middle", start)]
     time = Axis.linear(TIME_TITLE, resize.step.result["seconds"])
-    p99s = enumerate(changes.p99_ms([interval]) for interval in resize.step.trace.intervals)
+    p99s = enumerate(changes.percentile_ms(99, [interval]) for interval in resize.step.trace.intervals)
     latency = Line("p99", "second", [(_middle(index), p99) for index, p99 in p99s if p99])
     charts = [
         _writes_chart("Resize", resize.step, workload, time, marks),
@@ -194,11 +194,12 @@ def _outcome(step: Step, search: Search) -> str:
 
 
 def _table(columns: list[str], rows: list[list[str]], numbers: Sequence[str]) -> str:
-    """On a narrow screen, the five columns of `numbers` share a line, and each other cell gets its own."""
+    """On a narrow screen, the columns of `numbers` share a line, and each other cell gets its own."""
     attributes = ["" if column in numbers else f' class="text" data-label="{column}"' for column in columns]
 
     def row(tag: str, cells: list[str]) -> str:
         parts = (f"<{tag}{more}>{escape(cell)}</{tag}>" for more, cell in zip(attributes, cells, strict=True))
         return f"<tr>{''.join(parts)}</tr>\n"
 
-    return f"<table>{row('th', columns)}{''.join(row('td', cells) for cells in rows)}</table>"
+    body = row("th", columns) + "".join(row("td", cells) for cells in rows)
+    return f'<table style="--numbers: {len(numbers)}">{body}</table>'
