@@ -44,10 +44,10 @@ def step(rate: int) -> Step:
     return Step(result, Trace(0, [], [interval] * 60))
 
 
-def full_results() -> Results:
+def full_results(first_rate: int, steps: int) -> Results:
     endpoints = ",".join(f"https://raftd-{number}.raftd.production.svc.cluster.local:7001" for number in range(3))
     results = Results(endpoints, 64, 256, 6, Workload("sessions", sessions=1000), 5000)
-    results.steps = [step(500 << doublings) for doublings in range(11)]
+    results.steps = [step(first_rate << doublings) for doublings in range(steps)]
     results.failover = step(64_000)
     results.kill = Kill("node1", 2000, 5900, 2000, 3000)
     changes = [("join", "node4", False), ("join", "node5", False), ("leave", "node2", False), ("leave", "node1", True)]
@@ -59,10 +59,13 @@ def full_results() -> Results:
     return results
 
 
+@pytest.mark.parametrize(("first_rate", "steps"), [(500, 11), (3173, 7)])
 @pytest.mark.parametrize("width", [400, 810, 1280])
-def test_nothing_scrolls_sideways_shrinks_or_overlaps(browser: Browser, width: int) -> None:
+def test_nothing_scrolls_sideways_shrinks_or_overlaps(
+    browser: Browser, width: int, first_rate: int, steps: int
+) -> None:
     with browser.new_context(viewport={"width": width, "height": 800}) as context:
         page = context.new_page()
-        page.set_content(report.page(full_results()))
+        page.set_content(report.page(full_results(first_rate, steps)))
         assert page.get_by_role("img").count() == 5
         assert page.evaluate(FAULTS) == []

@@ -122,4 +122,6 @@ def _text(x: float | str, y: float, text: str, anchor: str = "middle", indent: i
 
 
 def _short(number: float) -> str:
-    return f"{number / 1000:g}k" if number >= 1000 else f"{number:g}"
+    """To three significant digits."""
+    rounded = float(f"{number:.3g}")
+    return f"{rounded / 1000:g}k" if rounded >= 1000 else f"{rounded:g}"
