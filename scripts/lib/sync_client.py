@@ -19,6 +19,9 @@ FILES = [
     "connections.py",
     "follower.py",
     "heaps.py",
+    "job_runner.py",
+    "lease_pool.py",
+    "queue.py",
     "reply.py",
     "reply_events.py",
     "session.py",
@@ -27,6 +30,7 @@ FILES = [
     "tls.py",
     "transport.py",
     "watch.py",
+    "worker.py",
     "writer.py",
 ]
 """The others differ by nature, and are written twice or have no blocking form."""
@@ -34,9 +38,11 @@ FILES = [
 NAMES = {
     "AbstractAsyncContextManager": "AbstractContextManager",
     "AsyncClient": "Client",
+    "AsyncFailedJob": "FailedJob",
     "AsyncFollower": "Follower",
     "AsyncHeap": "Heap",
     "AsyncHeaps": "Heaps",
+    "AsyncQueue": "Queue",
     "AsyncReply": "Reply",
     "AsyncSession": "Session",
     "AsyncTransport": "Transport",

@@ -3,6 +3,7 @@
 from ._async.client import AsyncClient
 from ._async.follower import AsyncFollower
 from ._async.heaps import AsyncHeap, AsyncHeaps
+from ._async.queue import AsyncFailedJob, AsyncQueue
 from ._async.replies import AsyncReplies
 from ._async.reply import AsyncReply
 from ._async.session import AsyncSession
@@ -53,6 +54,8 @@ from ._events import (
 )
 from ._following import FollowedEntry
 from ._heaps import TaggedHeap
+from ._jobs.job import Job, QueueStats
+from ._jobs.layout import NewJob
 from ._keys import KeyValue
 from ._lease import Claim, Lease
 from ._leases import Holder
@@ -66,6 +69,7 @@ from ._sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
 from ._sync.client import Client
 from ._sync.follower import Follower
 from ._sync.heaps import Heap, Heaps
+from ._sync.queue import FailedJob, Queue
 from ._sync.reply import Reply
 from ._sync.session import Session
 from ._sync.watch import Watch
@@ -87,10 +91,12 @@ from ._version import __version__
 __all__ = [
     "__version__",
     "AsyncClient",
+    "AsyncFailedJob",
     "AsyncFollower",
     "AsyncHeap",
     "AsyncHeaps",
     "AsyncLocalCluster",
+    "AsyncQueue",
     "AsyncReplies",
     "AsyncReply",
     "AsyncSession",
@@ -112,6 +118,7 @@ __all__ = [
     "Entry",
     "Event",
     "Exists",
+    "FailedJob",
     "FollowedEntry",
     "Follower",
     "Forbidden",
@@ -124,6 +131,7 @@ __all__ = [
     "HeapWrite",
     "Holder",
     "InvalidRequest",
+    "Job",
     "KeyChange",
     "KeyValue",
     "Lease",
@@ -141,6 +149,7 @@ __all__ = [
     "LogTrimmed",
     "Message",
     "Missing",
+    "NewJob",
     "NotFound",
     "Operation",
     "Origin",
@@ -148,6 +157,8 @@ __all__ = [
     "PurgeIncomplete",
     "PurgeMember",
     "Put",
+    "Queue",
+    "QueueStats",
     "RaftdError",
     "Reply",
     "ReplyEnded",

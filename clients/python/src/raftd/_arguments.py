@@ -55,6 +55,10 @@ _RULES = {
     **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
     **dict.fromkeys(["timeout", "wait", "lease_ttl", "writer_lease_ttl", "interval", "log_ttl", "duration"], _SECONDS),
     **dict.fromkeys(["if_exists", "state", "take_over", "close", "expand", "keep_partial"], _Rule("a bool", (bool,))),
+    **dict.fromkeys(["queue_name", "job_prefix"], _TEXT),
+    **dict.fromkeys(["concurrency", "attempts"], _INTEGER),
+    **dict.fromkeys(["delay", "backoff", "grace"], _SECONDS),
+    "handler": _Rule("a function", (Callable,)),
     "stop": _INTEGER._replace(tolerated_floats=lambda stop: stop == inf or stop.is_integer()).or_none,
     "session_ttl": _SECONDS.or_none,
     "set": _MAPPING.or_none,
@@ -84,6 +88,8 @@ _PARAMETERS = {
     "transaction_key": "key",
     "session_prefix": "prefix",
     "session_ttl": "ttl",
+    "queue_name": "name",
+    "job_prefix": "prefix",
 }
 """Rules for parameters that share their name with one of another type."""
 

@@ -9,6 +9,7 @@
 The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
 `notes`, the id that it `decides` or that it `asks` a pending question, and `rejected` if the conversation did not
 accept the message. `starts` counts the calls of `start` that may rely on the log, if there have been several.
+A reply with a queued job has `job`, with its `queue` and `id`, and the `log_ttl` that applies once it has ended.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
 
@@ -26,6 +27,8 @@ ReplyStatus = Literal["open", "complete", "stopped", "superseded", "failed", "go
 POINTER = "reply"
 MESSAGE_ID = "message"
 OVERDUE = "no job has worked on it"
+QUEUED_TTL = 86400.0
+"""The least TTL of an open reply's log if it has a job, which may wait behind a backlog."""
 INCOMPLETE = ("stopped", "superseded", "failed")
 INTERRUPTED = "The call was interrupted, and may or may not have been executed."
 """What a model gets instead of a tool's result. Stored LangGraph messages are recognized by this text."""
@@ -71,7 +74,7 @@ def close_reason(status: ReplyStatus, reason: str | None) -> str:
     return text.encode(errors="replace")[:MAX_REASON_BYTES].decode(errors="ignore")
 
 
-def public_reason(error: Exception) -> str:
+def public_reason(error: BaseException) -> str:
     """The text of an arbitrary exception may quote a prompt or a key."""
     return str(error) if isinstance(error, ReplyError) else type(error).__name__
 

@@ -28,6 +28,7 @@ from .._sessions import Order, SessionInfo
 from .._transactions import Condition, Operation, TransactionResult
 from .heaps import AsyncHeap, AsyncHeaps
 from .holding import holding
+from .queue import AsyncQueue
 from .session import AsyncSession
 from .single_use import SingleUse
 from .transport import AsyncTransport
@@ -281,6 +282,12 @@ class AsyncClient:
     def heaps(self) -> AsyncHeaps:
         """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
         return AsyncHeaps(self._transport)
+
+    # Job queues
+
+    def queue(self, name: str) -> AsyncQueue:
+        """Returns the job queue with this name, which has no slash. Its first job creates it."""
+        return AsyncQueue(self._transport, name)
 
     # Administration
 

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
-from contextlib import asynccontextmanager, closing, contextmanager, suppress
+from contextlib import AbstractContextManager, asynccontextmanager, closing, contextmanager, suppress
 from os import getpid
 from typing import Any, TypeVar
 
@@ -48,7 +48,7 @@ async def holding(
         async with asyncio.timeout(None) as work:
             keeper = asyncio.create_task(_keep(transport, lease, work, on_lost), name=repr(lease))
             try:
-                with transport.pools.rescuer(transport.cluster).watching(lease), _tied_to_task(transport, lease):
+                with guarded(transport, lease), _tied_to_task(transport, lease):
                     yield lease
                 lease.check()
                 lease._has_finished = True
@@ -60,6 +60,11 @@ async def holding(
     except TimeoutError:
         lease.check()
         raise
+
+
+def guarded(transport: AsyncTransport, lease: Lease) -> AbstractContextManager[None]:
+    """During the block, a thread renews the lease whenever the event loop is too busy."""
+    return transport.pools.rescuer(transport.cluster).watching(lease)
 
 
 async def _end(transport: AsyncTransport, asking: Asking, keeper: asyncio.Task[None]) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 from .. import _replies as replies
 from .._arguments import check, list_of
 from .._errors import Conflict, SessionChanged
+from .._jobs.layout import NewJob, check_job
 from .._operations.log import Log
 from .._operations.reply_log import ReplyLog, current_id
 from .._operations.steps import Retries
@@ -45,6 +46,7 @@ class AsyncReplies:
         id: str,
         *,
         keys: Sequence[Put | Delete] = (),
+        job: NewJob | None = None,
         keep_partial: bool = False,
         timeout: float = 60.0,
         log_ttl: float = 3600.0,
@@ -57,6 +59,7 @@ class AsyncReplies:
         seconds for the reply that has paused and those of other decisions. Raises Conflict if another reply is still
         open: call it again. The other arguments are those of `Reply.start`."""
         check(wait=wait)
+        check_job(job)
         deadline = self._transport.cluster.clock() + wait
         state = replies.initial_state(keep_partial, timeout, log_ttl) | {"decides": id}
         write = Write(keys=list_of("keys", keys, Put | Delete, "Put or Delete"))
@@ -79,7 +82,7 @@ class AsyncReplies:
                 return None
             else:
                 with suppress(SessionChanged):
-                    await self._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False))
+                    await self._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False, job))
                     return reply
                 await self._transport.execute(retries.pause())
 

@@ -1,7 +1,7 @@
 """Background work as a task."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from contextlib import asynccontextmanager, nullcontext, suppress
 from typing import Any
 
@@ -44,6 +44,25 @@ class Interrupter:
     def interrupt(self) -> None:
         while self._scopes:
             self._scopes.pop().reschedule(0.0)
+
+
+class Background:
+    """Work that nobody waits for."""
+
+    def __init__(self, work: Callable[[], Awaitable[None]], name: str):
+        self._task = in_background(_awaiting(work))
+        self._task.set_name(name)
+
+    @property
+    def is_done(self) -> bool:
+        return self._task.done()
+
+    def cancel(self) -> None:
+        self._task.cancel()
+
+
+async def _awaiting(work: Callable[[], Awaitable[None]]) -> None:
+    await work()
 
 
 class CallOrder(asyncio.Lock):

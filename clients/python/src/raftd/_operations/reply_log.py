@@ -9,12 +9,14 @@ from dataclasses import replace
 from math import inf
 from typing import Any
 
+from .. import _keys as keys
 from .. import _leases as leases
 from .. import _pending as pending
 from .. import _pieces as pieces
 from .. import _replies as replies
 from .. import _session_writes as writes
 from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged, Unavailable
+from .._jobs.layout import Layout, NewJob, ReplyLink
 from .._lease import Lease
 from .._pending import PENDING_TTL, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
@@ -40,7 +42,13 @@ class ReplyLog:
         """The last revision at which the log had no job, and when it was first seen so."""
 
     def ask(
-        self, question: Write, state: dict[str, Any], log_ttl: float, if_revision: int | None, if_exists: bool
+        self,
+        question: Write,
+        state: dict[str, Any],
+        log_ttl: float,
+        if_revision: int | None,
+        if_exists: bool,
+        job: NewJob | None,
     ) -> Steps[None]:
         """Starts the reply with a question of the application."""
         if framework := self.framework:
@@ -56,13 +64,27 @@ class ReplyLog:
             size = max(map(pending.stored_size, writes.encoded(question.append)), default=0)
             if size > pieces.UNCHECKED_BYTES:
                 yield from self.chat.check_size(pieces.entry_of(" " * size))
-        yield from self.start(question, state, log_ttl, if_revision, if_exists)
+        yield from self.start(question, state, log_ttl, if_revision, if_exists, job)
 
     def start(
-        self, question: Write, state: dict[str, Any], ttl: float, if_revision: int | None, if_exists: bool
+        self,
+        question: Write,
+        state: dict[str, Any],
+        ttl: float,
+        if_revision: int | None,
+        if_exists: bool,
+        job: NewJob | None = None,
     ) -> Steps[None]:
         subject = f"start reply {self.log.name}"
         question = replace(question, set={**question.set, POINTER: self.id})
+        queued = Write()
+        if job:
+            id = job._id or self.log.name
+            link = ReplyLink(self._conversation, self.id, self.framework is not None)
+            question = replace(question, keys=[*question.keys, *job._writes(id, link)])
+            job_state = {"job": {"queue": job._layout.name, "id": id}, "log_ttl": float(ttl)}
+            ttl = max(ttl, replies.QUEUED_TTL)
+            queued = Write(set=job_state, ttl=ttl)
         retries = Retries(self.chat.cluster, subject)
         has_log = False
         try:
@@ -80,9 +102,10 @@ class ReplyLog:
                     yield from self._sibling(current)._check_successor(write, chat)
                 with suppress(SessionChanged):
                     if info is None:
-                        yield from self.log.write(Write(set=state, ttl=ttl), 0)
+                        yield from self.log.write(Write(set={**state, **queued.set}, ttl=ttl), 0)
                     elif not has_log and not info.writer:
-                        yield from self.log.write(Write(set={"starts": _starts(info) + 1}), info.revision)
+                        counted = replace(queued, set={**queued.set, "starts": _starts(info) + 1})
+                        yield from self.log.write(counted, info.revision)
                     has_log = True
                     revision = yield from self._supersede(chat, is_conditional=if_revision is not None)
                     # Superseding may add a pending message, so it takes another round.
@@ -193,7 +216,9 @@ class ReplyLog:
     def review(self, info: SessionInfo | None, waited: float = 0.0) -> Steps[ReplyInfo]:
         """Settles a reply that has ended, and fails one that has had no job for too long. `waited` is how long the
         caller has seen it without one."""
-        if info and replies.is_unattended(info) and max(waited, replies.idle_seconds(info)) >= replies.timeout_of(info):
+        is_idle = info and replies.is_unattended(info)
+        is_overdue = info and is_idle and max(waited, replies.idle_seconds(info)) >= replies.timeout_of(info)
+        if info and is_overdue and not (yield from _has_queued_job(info)):
             return (yield from self.end("failed", replies.OVERDUE, info.revision))
         return (yield from self.settle(info))
 
@@ -246,6 +271,9 @@ class ReplyLog:
     def _store(self, info: SessionInfo | None, chat: SessionContents) -> Steps[ReplyInfo]:
         outcome = replies.outcome_of(info)
         state = (info and info.state) or {}
+        if info is not None and state.get("log_ttl", info.ttl) != info.ttl:
+            yield from self.log.write(Write(ttl=state["log_ttl"]))
+            info = replace(info, ttl=state["log_ttl"])
         if info is not None and outcome.status != "complete":
             yield from self._fence(state.get("leases", []))
         if message := (yield from self._message(outcome, bool(state.get("keep_partial")) and "rejected" not in state)):
@@ -289,6 +317,18 @@ def current_id(chat: Log, conversation: str, framework: Framework | None) -> Ste
         if (yield from reply.review((yield from reply.log.info()))).status == "open":
             return id
     return None
+
+
+def _has_queued_job(log: SessionInfo) -> Steps[bool]:
+    """Whether its job is waiting, delayed or running. A token that cannot tell leaves the decision to others."""
+    if (job := (log.state or {}).get("job")) is None:
+        return False
+    layout = Layout(job["queue"])
+    try:
+        record = yield from answer_to(keys.get(layout.jobs + job["id"]))
+        return record is not None and (yield from answer_to(keys.get(layout.failed + job["id"]))) is None
+    except Forbidden:
+        return True
 
 
 def _starts(log: SessionInfo) -> int:

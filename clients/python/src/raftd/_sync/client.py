@@ -30,6 +30,7 @@ from .._sessions import Order, SessionInfo
 from .._transactions import Condition, Operation, TransactionResult
 from .heaps import Heap, Heaps
 from .holding import holding
+from .queue import Queue
 from .session import Session
 from .single_use import SingleUse
 from .transport import Transport
@@ -281,6 +282,12 @@ class Client:
     def heaps(self) -> Heaps:
         """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
         return Heaps(self._transport)
+
+    # Job queues
+
+    def queue(self, name: str) -> Queue:
+        """Returns the job queue with this name, which has no slash. Its first job creates it."""
+        return Queue(self._transport, name)
 
     # Administration
 

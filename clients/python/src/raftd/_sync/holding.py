@@ -2,7 +2,7 @@
 
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from os import getpid
 
 from .. import _leases as leases
@@ -45,6 +45,15 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
             if keeper is not None and keeper.is_alive():
                 keeper.join()
             transport.release(asking)
+
+
+def guarded(transport: Transport, lease: Lease) -> nullcontext[None]:
+    """No event loop can delay the renewals."""
+    return nullcontext()
+
+
+def despite_cancellation(result: None) -> None:
+    """Blocking calls are never cancelled."""
 
 
 def _keep(

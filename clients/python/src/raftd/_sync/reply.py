@@ -13,7 +13,8 @@ from .. import _changes as changes
 from .. import _pieces as pieces
 from .. import _replies as replies
 from .._arguments import check, list_of, names_of
-from .._errors import LeaseLost, RaftdError, Unavailable
+from .._errors import LeaseLost, RaftdError, ReplyError, Unavailable
+from .._jobs.layout import NewJob, check_job
 from .._lease import Lease
 from .._leases import Terms, this_process
 from .._operations.reply_log import ReplyLog
@@ -77,6 +78,7 @@ class Reply:
         unset: str | Iterable[str] = (),
         ttl: float | None | Unset = UNSET,
         keys: Sequence[Put | Delete] = (),
+        job: NewJob | None = None,
         if_revision: int | None = None,
         if_exists: bool = False,
         keep_partial: bool = False,
@@ -87,6 +89,9 @@ class Reply:
         and makes this reply the current one. A repeated call does nothing, until the reply's log expires `log_ttl`
         seconds after its last write.
 
+        The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an
+        exception in its block leaves it open for the next attempt, except ReplyError.
+
         With `keep_partial`, a reply that does not complete is stored too, with its `status` and `reason`. If no worker
         has held the reply for `timeout` seconds, the next reader ends it as failed.
 
@@ -95,10 +100,11 @@ class Reply:
         about three quarters of `--max-append-size` raises InvalidRequest, since it may grow when it is stored."""
         check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
         check(if_revision=if_revision, if_exists=if_exists)
+        check_job(job)
         state = replies.initial_state(keep_partial, timeout, log_ttl)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        self._transport.run(self._log.ask(question, state, log_ttl, if_revision, if_exists))
+        self._transport.run(self._log.ask(question, state, log_ttl, if_revision, if_exists, job))
 
     def stop(self, reason: str | None = None) -> bool:
         """Stops the reply, even if its job is dead or has not begun. Afterwards the job can store nothing, and its
@@ -201,7 +207,7 @@ class Reply:
         job = writing(self._transport, terms, info.ttl, take_over=True, if_exists=True, interval=BATCH_INTERVAL_SECONDS)
         has_begun = False
         try:
-            with job as writer, self._generating(writer):
+            with job as writer, self._generating(writer, is_queued="job" in (info.state or {})):
                 has_begun = True
                 yield
         except Exception as error:
@@ -216,7 +222,7 @@ class Reply:
             raise replies.ended(self.name, outcome)
 
     @contextmanager
-    def _generating(self, writer: Writer) -> Iterator[None]:
+    def _generating(self, writer: Writer, is_queued: bool) -> Iterator[None]:
         if writer.next_index:
             writer.truncate()
         self._open_writer = writer
@@ -243,6 +249,9 @@ class Reply:
         except Exception as error:
             with suppress(RaftdError, RuntimeError):
                 writer.flush()
+            # The queue retries the job, and fails the reply when it gives up.
+            if is_queued and not isinstance(error, ReplyError):
+                raise
             with suppress(RaftdError, RuntimeError):
                 self._transport.run(self._log.stop("failed", replies.public_reason(error), lease=self.lease))
             raise

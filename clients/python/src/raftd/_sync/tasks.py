@@ -18,6 +18,21 @@ class Interrupter:
         """A thread cannot be interrupted."""
 
 
+class Background:
+    """Work that nobody waits for, not even the program's exit."""
+
+    def __init__(self, work: Callable[[], None], name: str):
+        self._thread = threading.Thread(target=work, name=name, daemon=True)
+        self._thread.start()
+
+    @property
+    def is_done(self) -> bool:
+        return not self._thread.is_alive()
+
+    def cancel(self) -> None:
+        """A thread cannot be interrupted."""
+
+
 class CallOrder(nullcontext[None]):
     """The calls of concurrent threads have no order."""
 

@@ -11,6 +11,7 @@ from agents import RunState, UserError
 
 from .. import AsyncReply, Delete, NotFound, Put, SessionChanged
 from .._arguments import check, list_of
+from .._jobs.layout import NewJob, check_job
 from .._messages import new_key
 from .._operations.steps import Retries
 from .._pending import DECISIONS
@@ -32,6 +33,7 @@ async def decide(
     reason: str | None = None,
     reply_id: str | None = None,
     keys: Sequence[Put | Delete] = (),
+    job: NewJob | None = None,
     keep_partial: bool = False,
     timeout: float = 60.0,
     log_ttl: float = 3600.0,
@@ -40,12 +42,14 @@ async def decide(
     if a call is not pending, was decided the other way, or a newer question exists. The model gets the `reason`.
 
     While the reply to an earlier decision is open, that reply is returned and takes this one too. Otherwise a reply
-    starts, with `reply_id` or a random id. `keys` are written with the decision. The rest is as in `Reply.start`.
+    starts, with `reply_id` or a random id, and queues `job`. `keys` are written with the decision. The rest is as in
+    `Reply.start`.
 
     Raises Conflict if the calls are pending, but a reply from `replies.resume` stays open for 5 seconds."""
     paused.check_unwrapped(session)
     wanted = checked(decisions, reason)
     keys = list_of("keys", keys, Put | Delete, "Put or Delete")
+    check_job(job)
     state = initial_state(keep_partial, timeout, log_ttl)
     replies = session.replies()
     reply = replies.reply(new_key() if reply_id is None else reply_id)
@@ -80,7 +84,7 @@ async def decide(
                     raise ValueError(f"reply {reply.name}: it has had its run. Pass a new reply_id, or none.")
                 record = {"reply": reply.id, "calls": wanted, "pending": pending}
                 write = Write(set={DECISIONS: record}, keys=keys)
-                await pointer._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False))
+                await pointer._transport.run(reply._log.start(write, state, log_ttl, seen.revision, False, job))
                 return reply
         await pointer._transport.execute(retries.pause())
 
