@@ -86,9 +86,19 @@ export const CALLS = {
   "Heap.replaceTags": write(),
   "Heap.mergeTags": write(),
 
-  "Reply.start": withKeys({ names: ["append", ...LOG_CHANGES, "keepPartial", "timeout", "logTtl"], isWrite: true }),
+  "Reply.start": withKeys({
+    names: ["append", ...LOG_CHANGES, "job", "keepPartial", "timeout", "logTtl"],
+    isWrite: true,
+  }),
   "Reply.events": { ...read("duration", "format"), types: { format: CHECKED_BY_CALL } },
   "Reply.run": ofExisting(basicWrite("leaseTtl", "wait")),
+
+  "Queue.add": basicWrite("id", "delay", "lease"),
+  "Queue.job": { names: ["id", "delay"], isWrite: true, isPart: true },
+  "Queue.work": basicWrite("concurrency", "attempts", "leaseTtl", "backoff", "grace"),
+  "Queue.stats": read(),
+  "Queue.failed": read(),
+  "Queue.remove": ofExisting(basicWrite("wait")),
 
   "new RaftdSessionStore": {
     names: ["prefix", "ttl", "foldSessionSummary", "lease"],

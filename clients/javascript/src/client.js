@@ -7,6 +7,7 @@ import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
 import { checkCondition, checkOperation, checkOptions, reportUnread, takeNoOptions, warnOnce } from "./options.js";
 import { purge } from "./purge.js";
+import { Queue } from "./queue.js";
 import { Replies } from "./reply.js";
 import { pointerLogOf } from "./reply-log.js";
 import { matchesOf, searchRequest } from "./search.js";
@@ -322,6 +323,11 @@ export class Client {
     return this.#transport.items(request, (page) => page.results, options);
   }
 
+  /** @param {string} name Without a slash. @returns {Queue} */
+  queue(name) {
+    return new Queue(this.#transport, this, name);
+  }
+
   /**
    * Erases all deleted, expired and overwritten data from every member. Needs an administrator's token. Throws
    * PurgeIncomplete after `timeout`, 600 by default, or as soon as the remaining members need the operator.
@@ -332,7 +338,7 @@ export class Client {
   }
 }
 
-takeNoOptions(Client, ["session", "heap"]);
+takeNoOptions(Client, ["session", "heap", "queue"]);
 allowAsCallbacks(
   Client,
   "get",

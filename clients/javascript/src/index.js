@@ -6,6 +6,9 @@ export { Feed } from "./feed.js";
 export { Follower } from "./follower.js";
 export { Heap } from "./heap.js";
 export { Lease } from "./lease.js";
+export { FailedJob, Queue } from "./queue.js";
+export { NewJob } from "./queue-layout.js";
+export { Job } from "./queue-runner.js";
 export { Replies, Reply } from "./reply.js";
 export { Session } from "./session.js";
 export { Writer } from "./writer.js";
@@ -15,6 +18,7 @@ export { Writer } from "./writer.js";
 /** @typedef {import("./follower.js").StreamEntry} StreamEntry */
 /** @typedef {import("./heap.js").HeapInfo} HeapInfo */
 /** @typedef {import("./lease.js").Holder} Holder */
+/** @typedef {import("./queue-store.js").QueueStats} QueueStats */
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./entries.js").Written} Written */

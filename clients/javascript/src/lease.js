@@ -3,7 +3,7 @@
 import { check, JSON_SECONDS } from "./arguments.js";
 import { mayBlock } from "./blocking-http.js";
 import { LOCK } from "./calls.js";
-import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
+import { AbortError, LeaseHeld, LeaseLost, RaftdError, Unavailable } from "./errors.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { uniqueId } from "./runtime.js";
 import { Deadline, forwardAbort, onAbort, sleep, Ticker } from "./time.js";
@@ -34,6 +34,8 @@ export class Lease {
   #isEnding = false;
   /** @type {Promise<unknown> | undefined} */
   #releasing;
+  /** True from the request for a renewal until one succeeds. */
+  #awaitsRenewal = false;
 
   /**
    * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
@@ -117,6 +119,14 @@ export class Lease {
     }
   }
 
+  /**
+   * Not part of the public API. Stops the renewals, and makes later writes fail.
+   * @param {unknown} [cause]
+   */
+  _lose(cause) {
+    this.#lose(cause);
+  }
+
   #sendRelease() {
     const request = { ...about(this.name, "release", ["deleted"]), method: "DELETE", query: { token: this.token } };
     this.#releasing = this.#transport.write({ ...request, timeLimit: this.#deadline.left }).catch(() => {});
@@ -140,7 +150,9 @@ export class Lease {
       while (this.isHeld && due.left > 0) await sleep(Math.min(due.left, LONGEST_SLEEP_SECONDS), signal);
       try {
         const { seconds, left } = this.#deadline;
+        this.#awaitsRenewal = true;
         this.#extend(await renew(this.#transport, this.name, this.token, seconds, { timeLimit: left }, signal));
+        this.#awaitsRenewal = false;
       } catch (error) {
         if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this.#lose(error);
       }
@@ -156,6 +168,7 @@ export class Lease {
   #lose(cause) {
     if (this.#renewal.signal.aborted) return;
     this.#renewal.abort();
+    if (this.#awaitsRenewal) cause ??= new Unavailable(`renew lease ${this.name}: no node completed it in time.`);
     this.#loss.abort(new LeaseLost(`lease ${this.name}: another owner may hold it now. Stop the work.`, { cause }));
   }
 }

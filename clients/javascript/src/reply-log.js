@@ -7,10 +7,11 @@
 import { checkCapacity, growthOf, sizeOf } from "./capacity.js";
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { encodeEntry } from "./entries.js";
-import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter, Unavailable } from "./errors.js";
+import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter, ReplyError, Unavailable } from "./errors.js";
 import { stringify } from "./json.js";
 import { nextHolder } from "./lease.js";
 import { partialEntry, pointerTtl, settling } from "./pending.js";
+import { Layout } from "./queue-layout.js";
 import { IMPOSSIBLE_REVISION } from "./reply-pieces.js";
 import { uniqueId } from "./runtime.js";
 import { segment } from "./wire.js";
@@ -28,6 +29,8 @@ export const ATTACHED = "/@raftd/";
 export const MESSAGE_ID = "message";
 export const OVERDUE = "no job has worked on it";
 const MAX_REASON_BYTES = 512;
+/** The least TTL of an open reply's log if it has a job, which may wait behind a backlog. */
+const QUEUED_TTL = 86400;
 
 export class ReplyLog {
   #transport;
@@ -53,9 +56,18 @@ export class ReplyLog {
 
   /**
    * @param {import("./reply.js").Question} question @param {Record<string, unknown>} state @param {number} ttl
-   * @param {Integer | "*" | undefined} guard
+   * @param {Integer | "*" | undefined} guard @param {import("./queue-layout.js").NewJob | null} [job]
    */
-  async start(question, state, ttl, guard) {
+  async start(question, state, ttl, guard, job) {
+    /** @type {import("./entries.js").Changes} */
+    let queued = {};
+    if (job) {
+      const id = job._id ?? this.log.name;
+      const link = { conversation: this.#conversation, id: this.id, framework: !this.storesMessage };
+      question = { ...question, keys: [...question.keys ?? [], ...job._writes(id, link)] };
+      queued = { set: { job: { queue: job._layout.name, id }, log_ttl: ttl }, ttl: Math.max(ttl, QUEUED_TTL) };
+      ttl = Math.max(ttl, QUEUED_TTL);
+    }
     let hasLog = false;
     const withdraw = async () => hasLog && await this.#withdraw().catch(() => {});
     const conflict = await retryOnMismatch(async () => {
@@ -68,8 +80,8 @@ export class ReplyLog {
       const write = { ...changes, set: { ...changes.set, reply: this.id } };
       const current = pointerOf(chat.state);
       if (current) await this.#sibling(current).#checkSuccessor(write, chat);
-      if (!info) await this.log.write({ set: state, ttl, ifRevision: 0 });
-      else if (!hasLog && !info.writer) await this.#countStarts(info, 1);
+      if (!info) await this.log.write({ set: { ...state, ...queued.set }, ttl, ifRevision: 0 });
+      else if (!hasLog && !info.writer) await this.#countStarts(info, 1, queued);
       hasLog = true;
       await this.chat.write({ ...write, ifRevision: await this.#supersede(chat, (guard ?? "*") !== "*") });
       return null;
@@ -119,11 +131,13 @@ export class ReplyLog {
     });
   }
 
-  /** @param {SessionInfo} info @param {number} change */
-  async #countStarts(info, change) {
+  /** @param {SessionInfo} info @param {number} change @param {import("./entries.js").Changes} more */
+  async #countStarts(info, change, more = {}) {
     const starts = (info.state?.starts ?? 1) + change;
     const ifRevision = info.revision ?? 0;
-    await (starts > 0 ? this.log.write({ set: { starts }, ifRevision }) : this.log.delete({ ifRevision }));
+    await (starts > 0
+      ? this.log.write({ ...more, set: { ...more.set, starts }, ifRevision })
+      : this.log.delete({ ifRevision }));
   }
 
   /**
@@ -180,11 +194,32 @@ export class ReplyLog {
    * Settles a reply that has ended, and fails one that has had no job for too long.
    * @param {SessionInfo | null} info @param {number} waited How long the caller has seen it without a job.
    */
-  review(info, waited = 0) {
-    if (!info || !isUnattended(info)) return this.settle(info);
+  async review(info, waited = 0) {
+    if (!info || !isUnattended(info)) return await this.settle(info);
     // On the cluster's clock, and up to 30 s too low.
     const idle = (info.ttl ?? 0) - (info.expiresIn ?? 0);
-    return Math.max(waited, idle) >= timeoutOf(info) ? this.end("failed", OVERDUE, info.revision) : this.settle(info);
+    const isOverdue = Math.max(waited, idle) >= timeoutOf(info) && !await this.#hasQueuedJob(info);
+    return await (isOverdue ? this.end("failed", OVERDUE, info.revision) : this.settle(info));
+  }
+
+  /**
+   * Whether its job is waiting, delayed or running. A token that cannot tell leaves the decision to others.
+   * @param {SessionInfo} info
+   */
+  async #hasQueuedJob(info) {
+    const job = info.state?.job;
+    if (!job) return false;
+    const { jobs, failed } = new Layout(job.queue);
+    const find = (/** @type {string} */ name) => {
+      const request = { subject: `get ${name}`, path: `/v1/kv/${segment(name)}` };
+      return this.#transport.find({ ...request, expects: "bytes", about: { kind: "key", name } });
+    };
+    try {
+      return Boolean(await find(jobs + job.id)) && !await find(failed + job.id);
+    } catch (error) {
+      if (error instanceof Forbidden) return true;
+      throw error;
+    }
   }
 
   /**
@@ -210,6 +245,10 @@ export class ReplyLog {
   async #store(info, chat) {
     let outcome = outcomeOf(info);
     const state = info?.state ?? {};
+    if (info && (state.log_ttl ?? info.ttl) !== info.ttl) {
+      await this.log.write({ ttl: state.log_ttl, ifExists: true });
+      info = { ...info, ttl: state.log_ttl };
+    }
     if (info && outcome.status !== "complete") await this.#fence(state.leases ?? []);
     const isKept = outcome.status === "complete" ? this.storesMessage : state.keep_partial && !state.rejected;
     const message = isKept && await this.#message(outcome);
@@ -289,6 +328,14 @@ export function closeReason(status, reason) {
   const bytes = new Uint8Array(MAX_REASON_BYTES);
   const { written } = new TextEncoder().encodeInto(reason ? `${status}: ${reason}` : status, bytes);
   return new TextDecoder().decode(bytes.subarray(0, written));
+}
+
+/**
+ * The text of an arbitrary error may quote a prompt or a key.
+ * @param {unknown} error
+ */
+export function publicReason(error) {
+  return error instanceof ReplyError ? error.message : error instanceof Error ? error.name : "Error";
 }
 
 /** @param {SessionInfo | null} info @returns {Outcome} */

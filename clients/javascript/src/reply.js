@@ -6,7 +6,7 @@ import { Feed } from "./feed.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { ReplyEvents } from "./reply-events.js";
 import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
-import { closeReason, MESSAGE_ID, pointerOf, ReplyLog, textOf } from "./reply-log.js";
+import { closeReason, MESSAGE_ID, pointerOf, publicReason, ReplyLog, textOf } from "./reply-log.js";
 import { Pieces } from "./reply-pieces.js";
 import { forwardAbort } from "./time.js";
 
@@ -14,7 +14,7 @@ import { forwardAbort } from "./time.js";
 /** @typedef {import("./entries.js").Changes & { append?: (import("./entries.js").NewEntry | object)[] }} Question */
 /**
  * @typedef {Question & import("./session.js").Guard & { ifExists?: boolean, keepPartial?: boolean, timeout?: number,
- *   logTtl?: number }} StartOptions
+ *   logTtl?: number, job?: import("./queue-layout.js").NewJob | null }} StartOptions
  */
 /**
  * @typedef {object} JobOptions
@@ -60,7 +60,9 @@ export class Reply {
    * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
    * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
    * Readers fail a reply that has had no job for `timeout` seconds (60).
-   * An adapter's reply takes only `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
+   * The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an error
+   * in `run` leaves it open for the next attempt, except ReplyError.
+   * An adapter's reply takes only `job`, `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
    * @param {StartOptions} options
    */
   async start(options = {}) {
@@ -72,7 +74,7 @@ export class Reply {
     if (!(timeout > 0)) throw new RangeError(`timeout must be more than 0, not ${timeout}`);
     if (!this.#log.storesMessage && !((ttl ?? 1) >= 1)) throw new RangeError(`ttl must be at least 1, not ${ttl}`);
     const state = { timeout: Math.min(Number(timeout), logTtl), keep_partial: keepPartial };
-    await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options));
+    await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), options.job);
   }
 
   /**
@@ -161,7 +163,8 @@ export class Reply {
     if (!info || info.closed || !await this.#log.isCurrent()) throw this.#ended(await settle());
     let hasBegun = false;
     const terms = { ttl: info.ttl, leaseTtl, wait, signal, takeOver: true, ifExists: true };
-    const result = await log.writer((writer) => (hasBegun = true, this.#generate(writer, body)), terms)
+    const isQueued = Boolean(info.state?.job);
+    const result = await log.writer((writer) => (hasBegun = true, this.#generate(writer, body, isQueued)), terms)
       .catch(async (error) => {
         const outcome = signal?.aborted ? null : await settle().catch(() => null);
         const isOwn = !outcome || outcome.status === "open" || (hasBegun && outcome.status === "failed");
@@ -210,8 +213,11 @@ export class Reply {
     throw new TypeError(`reply ${this.name}: only its job can do this. Call it in the function that you pass to run.`);
   }
 
-  /** @template T @param {import("./writer.js").Writer} writer @param {(reply: Reply) => T | Promise<T>} body */
-  async #generate(writer, body) {
+  /**
+   * @template T @param {import("./writer.js").Writer} writer @param {(reply: Reply) => T | Promise<T>} body
+   * @param {boolean} isQueued The queue then retries the job, and fails the reply when it gives up.
+   */
+  async #generate(writer, body, isQueued) {
     if (writer.nextIndex > 0) await writer.truncate();
     const watching = new AbortController();
     this.#watch(writer, watching.signal).catch(() => {});
@@ -224,10 +230,9 @@ export class Reply {
       return result;
     } catch (error) {
       if (!(error instanceof LeaseLost || error instanceof Unavailable)) {
-        // The text of an arbitrary error may quote a prompt or a key.
-        const reason = error instanceof ReplyError ? error.message : error instanceof Error ? error.name : "Error";
         await pieces.flush().catch(() => {});
-        await this.#log.log.stop(closeReason("failed", reason), { lease: writer.lease }).catch(() => {});
+        if (isQueued && !(error instanceof ReplyError)) throw error;
+        await this.#log.log.stop(closeReason("failed", publicReason(error)), { lease: writer.lease }).catch(() => {});
       }
       throw error;
     } finally {

@@ -262,6 +262,16 @@ export const CALLS: {
         prefers?: string | undefined;
     };
     "Reply.run": Call;
+    "Queue.add": Call;
+    "Queue.job": {
+        names: string[];
+        isWrite: boolean;
+        isPart: boolean;
+    };
+    "Queue.work": Call;
+    "Queue.stats": Call;
+    "Queue.failed": Call;
+    "Queue.remove": Call;
     "new RaftdSessionStore": {
         names: string[];
         types: {

@@ -222,6 +222,8 @@ export class Client {
         heap: string;
         tags: Record<string, string>;
     }, void>;
+    /** @param {string} name Without a slash. @returns {Queue} */
+    queue(name: string): Queue;
     /**
      * Erases all deleted, expired and overwritten data from every member. Needs an administrator's token. Throws
      * PurgeIncomplete after `timeout`, 600 by default, or as soon as the remaining members need the operator.
@@ -277,3 +279,4 @@ import { Feed } from "./feed.js";
 import { Session } from "./session.js";
 import { Replies } from "./reply.js";
 import { Heap } from "./heap.js";
+import { Queue } from "./queue.js";

@@ -36,6 +36,11 @@ export class Lease {
      * @param {Parameters<import("./transport.js").Claim["_guard"]>[0]} write
      */
     _guard(write: Parameters<import("./transport.js").Claim["_guard"]>[0]): Promise<import("./wire.js").Answer>;
+    /**
+     * Not part of the public API. Stops the renewals, and makes later writes fail.
+     * @param {unknown} [cause]
+     */
+    _lose(cause?: unknown): void;
     [Symbol.asyncDispose](): Promise<void>;
     #private;
 }

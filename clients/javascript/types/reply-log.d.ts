@@ -1,5 +1,10 @@
 /** @param {ReplyStatus} status @param {string | null} [reason] */
 export function closeReason(status: ReplyStatus, reason?: string | null | undefined): string;
+/**
+ * The text of an arbitrary error may quote a prompt or a key.
+ * @param {unknown} error
+ */
+export function publicReason(error: unknown): string;
 /** @param {SessionInfo | null} info @returns {Outcome} */
 export function outcomeOf(info: SessionInfo | null): Outcome;
 /** @param {import("./entries.js").Entry[]} entries */
@@ -30,9 +35,9 @@ export class ReplyLog {
     storesMessage: boolean;
     /**
      * @param {import("./reply.js").Question} question @param {Record<string, unknown>} state @param {number} ttl
-     * @param {Integer | "*" | undefined} guard
+     * @param {Integer | "*" | undefined} guard @param {import("./queue-layout.js").NewJob | null} [job]
      */
-    start(question: import("./reply.js").Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined): Promise<void>;
+    start(question: import("./reply.js").Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./queue-layout.js").NewJob | null | undefined): Promise<void>;
     /**
      * Stops an open reply, if its log is at `revision`, and settles it.
      * @param {ReplyStatus} status @param {string | null} [reason] @param {Integer} [revision]

@@ -16,7 +16,9 @@ export class Reply {
      * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
      * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
      * Readers fail a reply that has had no job for `timeout` seconds (60).
-     * An adapter's reply takes only `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
+     * The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an error
+     * in `run` leaves it open for the next attempt, except ReplyError.
+     * An adapter's reply takes only `job`, `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
      * @param {StartOptions} options
      */
     start(options?: StartOptions): Promise<void>;
@@ -102,6 +104,7 @@ export type StartOptions = Question & import("./session.js").Guard & {
     keepPartial?: boolean;
     timeout?: number;
     logTtl?: number;
+    job?: import("./queue-layout.js").NewJob | null;
 };
 export type JobOptions = {
     /**

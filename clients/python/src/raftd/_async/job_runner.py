@@ -14,7 +14,7 @@ from .._jobs import outcomes
 from .._jobs.job import Job
 from .._jobs.layout import Entry, object_of, reply_of
 from .._jobs.outcomes import Complete, Outcome, SetAside, Settings
-from .._jobs.scheduler import Run, Scheduler
+from .._jobs.scheduler import Run, Scheduler, pause_after_lost_claim
 from .._keys import KeyValue
 from .._lease import Lease
 from .._operations.jobs import Jobs
@@ -70,7 +70,12 @@ class JobRunner:
         claimed = None
         try:
             self._lease = lease = await context.leases.take(self._run.entry.progress.token)
+            asked_at = context.transport.cluster.clock()
             claimed = await context.transport.run(context.jobs.claim(slot, self._run.entry, lease))
+            if claimed is None:
+                await context.transport.execute(
+                    Wait(pause_after_lost_claim(context.transport.cluster.clock() - asked_at))
+                )
         except BaseException:
             if self._lease:
                 context.leases.drop(self._lease)

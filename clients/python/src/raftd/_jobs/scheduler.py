@@ -43,6 +43,11 @@ class Eviction:
     keys: list[str]
 
 
+def pause_after_lost_claim(claim_seconds: float) -> float:
+    """The slot's next job is probably being claimed too. After the claims in flight, it is one that they have left."""
+    return min(4 * claim_seconds, PATIENCE_SECONDS / 2)
+
+
 class Scheduler:
     def __init__(self, layout: Layout, worker: str, settings: Settings):
         self.worker = worker
@@ -114,7 +119,9 @@ class Scheduler:
         for key in self._slot_keys:
             is_free = is_accepting and key not in self.runs
             if is_free != (key in self.board.slots) and self._is_current(key) and len(changes) < MAX_OPERATIONS:
-                value = f'{{"rank":{self._unused[key]}}}' if key in self._unused else "{}"
+                # With jobs waiting, a slot at the front would take them from the claims in flight.
+                is_ranked = key in self._unused and not any(self.board.ready)
+                value = f'{{"rank":{self._unused[key]}}}' if is_ranked else "{}"
                 changes.append(Put(key, value) if is_free else Delete(key))
                 self.begin_write(key)
         return changes

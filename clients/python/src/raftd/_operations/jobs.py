@@ -229,6 +229,10 @@ class Jobs:
             yield from reply.end("failed", reason)
 
     def clean_up(self, task: Recovery | Eviction) -> Steps[None]:
+        """It reads first, since a failed transaction costs a log entry, and the board may lag."""
+        subject = task.cause if isinstance(task, Eviction) else task.entry
+        if getattr((yield from answer_to(keys.get(subject.key))), "revision", 0) != subject.revision:
+            return
         if isinstance(task, Eviction):
             yield transaction([RevisionIs(task.cause.key, task.cause.revision)], [Delete(key) for key in task.keys], [])
         elif task.is_orphan:
