@@ -26,6 +26,8 @@ const MAX_ID_BYTES = 512;
 const MAX_RECORD_BYTES = 1 << 20;
 /** Keeps a due time within 16 digits. */
 const MAX_DELAY_SECONDS = 1e9;
+/** Of a worker, or of its lease after the queue's prefix. */
+const OWN_NAME = /^[\w/-]{1,64}$/;
 /** @type {import("./arguments.js").Type} */
 export const STRING = ["a string", (value) => typeof value === "string"];
 /** @type {Progress} */
@@ -66,9 +68,15 @@ export class Layout {
     return `${isDelayed ? this.delayed : this.ready}${String(due).padStart(16, "0")}/${id}`;
   }
 
-  /** @param {{ key: string, text: string, revision: Integer }} stored @returns {JobEntry} */
+  /**
+   * Drops names that no worker has written, since a request with them could never succeed.
+   * @param {{ key: string, text: string, revision: Integer }} stored @returns {JobEntry}
+   */
   runningEntry({ key, text, revision }) {
     const progress = decodeProgress(text);
+    const { token, lease, worker } = progress;
+    if (!(token && lease.startsWith(this.root) && OWN_NAME.test(lease.slice(this.root.length)))) progress.lease = "";
+    if (!OWN_NAME.test(worker)) progress.worker = "";
     return { due: progress.time, key, id: key.slice(this.running.length), revision, progress };
   }
 }

@@ -1,6 +1,6 @@
 // The reads and writes of a job queue. A write is conditional on the keys that it replaces, so a retry is safe.
 
-import { Conflict, LeaseLost } from "./errors.js";
+import { Conflict, LeaseLost, RaftdError } from "./errors.js";
 import { stringify } from "./json.js";
 import { Board, PAGE_KEYS } from "./queue-board.js";
 import { encodeProgress, membersOf, positionOf, replyOf, wallTime } from "./queue-layout.js";
@@ -264,8 +264,13 @@ export class JobStore {
   async #failReply(record, reason) {
     const link = replyOf(membersOf(record));
     if (!link) return;
-    const chat = new Session(this.#transport, link.framework ? pointerLogOf(link.conversation) : link.conversation);
-    await new ReplyLog(this.#transport, chat, link.conversation, link.id).end("failed", reason);
+    try {
+      const chat = new Session(this.#transport, link.framework ? pointerLogOf(link.conversation) : link.conversation);
+      await new ReplyLog(this.#transport, chat, link.conversation, link.id).end("failed", reason);
+    } catch (error) {
+      // A damaged record may have a name that no URL can express.
+      if (error instanceof RaftdError) throw error;
+    }
   }
 
   /**

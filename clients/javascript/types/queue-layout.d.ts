@@ -47,7 +47,10 @@ export class Layout {
     slots: string;
     /** @param {string} id @param {number} due @param {boolean} isDelayed */
     waitingKey(id: string, due: number, isDelayed: boolean): string;
-    /** @param {{ key: string, text: string, revision: Integer }} stored @returns {JobEntry} */
+    /**
+     * Drops names that no worker has written, since a request with them could never succeed.
+     * @param {{ key: string, text: string, revision: Integer }} stored @returns {JobEntry}
+     */
     runningEntry({ key, text, revision }: {
         key: string;
         text: string;

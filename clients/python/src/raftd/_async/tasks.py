@@ -61,6 +61,11 @@ class Background:
         self._task.cancel()
 
 
+async def run_to_end(work: Callable[[], Awaitable[None]]) -> None:
+    """A cancellation is raised only afterwards."""
+    await despite_cancellation(_awaiting(work))
+
+
 async def _awaiting(work: Callable[[], Awaitable[None]]) -> None:
     await work()
 

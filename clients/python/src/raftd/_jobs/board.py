@@ -12,7 +12,7 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from .._keys import KeyValue
-from .layout import Entry, Layout, Progress, object_of, position_of
+from .layout import Entry, Layout, Progress, object_of, position_of, running_entry
 from .outcomes import needs_isolation
 
 PAGE_KEYS = 500
@@ -88,7 +88,7 @@ class Board:
             case "delayed":
                 self.delayed.apply(key, value, revision)
             case "running" if value is not None:
-                self.running[name] = running_entry(self._layout, KeyValue(key, value, revision))
+                self.running[name] = running_entry(self._layout, key, value, revision)
             case "running":
                 self.running.pop(name, None)
             case "workers" if value is not None:
@@ -130,8 +130,3 @@ class Board:
     def _least_busy(self, slots: list[Slot], assigned: Iterable[str]) -> Slot | None:
         load = Counter([*assigned, *(entry.progress.worker for entry in self.running.values())])
         return min(slots, key=lambda slot: load[slot.worker], default=None)
-
-
-def running_entry(layout: Layout, stored: KeyValue) -> Entry:
-    progress = Progress.decode(stored.value)
-    return Entry(progress.time, stored.key, stored.key[len(layout.running) :], stored.revision, progress)

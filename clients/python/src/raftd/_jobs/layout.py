@@ -4,7 +4,7 @@ import json
 import re
 import time
 from contextlib import suppress
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from typing import Any, NamedTuple
 
 from .. import _json
@@ -17,6 +17,8 @@ MAX_RECORD_BYTES = 1 << 20
 MAX_DELAY_SECONDS = 1e9
 """Keeps a due time within 16 digits."""
 _POSITION = re.compile(r"([0-9]{16})/(.*)", re.DOTALL)
+_OWN_NAME = re.compile(r"[0-9A-Za-z/_-]{1,64}")
+"""Of a worker, or of its lease after the queue's prefix."""
 
 
 def wall_time(delay: float = 0.0) -> int:
@@ -89,6 +91,17 @@ class Entry(NamedTuple):
     id: str
     revision: int
     progress: Progress
+
+
+def running_entry(layout: Layout, key: str, value: bytes, revision: int) -> Entry:
+    """Drops names that no worker has written, since a request with them could never succeed."""
+    progress = Progress.decode(value)
+    has_lease = progress.token and progress.lease.startswith(layout.root)
+    if not (has_lease and _OWN_NAME.fullmatch(progress.lease, len(layout.root))):
+        progress = replace(progress, lease="")
+    if not _OWN_NAME.fullmatch(progress.worker):
+        progress = replace(progress, worker="")
+    return Entry(progress.time, key, key[len(layout.running) :], revision, progress)
 
 
 class ReplyLink(NamedTuple):

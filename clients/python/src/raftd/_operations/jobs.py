@@ -9,9 +9,9 @@ from .. import _replies as replies
 from .._attempts import Wait
 from .._cluster import Cluster
 from .._errors import Conflict, LeaseLost
-from .._jobs.board import PAGE_KEYS, Board, Slot, running_entry
+from .._jobs.board import PAGE_KEYS, Board, Slot
 from .._jobs.job import QueueStats
-from .._jobs.layout import Entry, Layout, NewJob, Progress, object_of, position_of, reply_of, wall_time
+from .._jobs.layout import Entry, Layout, NewJob, Progress, object_of, position_of, reply_of, running_entry, wall_time
 from .._jobs.outcomes import Complete, Outcome, Requeue, SetAside, handed_back
 from .._jobs.scheduler import MAX_OPERATIONS, Eviction, Recovery
 from .._keys import KeyValue
@@ -135,7 +135,7 @@ class Jobs:
 
     def running(self, prefix: str = "") -> Steps[list[Entry]]:
         pages = keys.page(self._layout.running + prefix, LIST_KEYS)
-        return read_pages(pages, lambda each: running_entry(self._layout, each))
+        return read_pages(pages, lambda each: running_entry(self._layout, each.key, each.value, each.revision))
 
     # Workers
 
@@ -144,7 +144,7 @@ class Jobs:
         layout = self._layout
         board = Board(layout)
         first = keys.page(layout.workers, 1)
-        board.revision = yield from answer_to(replace(first, read=lambda answer: answer.json()["revision"]))
+        board.revision = yield from answer_to(Call(first.request, lambda answer: int(answer.json()["revision"])))
         for prefix in layout.running, layout.slots, layout.workers:
             for each in (yield from read_pages(keys.page(prefix, LIST_KEYS), lambda each: each)):
                 board.apply(each.key, each.value, each.revision)
@@ -226,7 +226,9 @@ class Jobs:
         if link := reply_of(object_of(record.value)):
             chat = Log(self._cluster, replies.pointer_log(link.conversation) if link.framework else link.conversation)
             reply = ReplyLog(chat, link.conversation, link.id, Framework() if link.framework else None)
-            yield from reply.end("failed", reason)
+            # A damaged record may have a name that is not Unicode.
+            with suppress(UnicodeError):
+                yield from reply.end("failed", reason)
 
     def clean_up(self, task: Recovery | Eviction) -> Steps[None]:
         """It reads first, since a failed transaction costs a log entry, and the board may lag."""

@@ -52,10 +52,6 @@ def guarded(transport: Transport, lease: Lease) -> nullcontext[None]:
     return nullcontext()
 
 
-def despite_cancellation(result: None) -> None:
-    """Blocking calls are never cancelled."""
-
-
 def _keep(
     transport: Transport, lease: Lease, is_over: threading.Event, on_lost: Callable[[Lease], object] | None
 ) -> None:

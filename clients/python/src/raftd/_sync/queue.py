@@ -31,9 +31,9 @@ class FailedJob:
         self.id = id
         self.data: Any = object_of(record.value).get("data")
         """None if the job cannot be decoded."""
-        self.reason = progress.reason
-        self.attempts = progress.failures + progress.deaths
-        self.failed_at = datetime.fromtimestamp(progress.time / 1e6, UTC)
+        self.reason: str = progress.reason
+        self.attempts: int = progress.failures + progress.deaths
+        self.failed_at: datetime = datetime.fromtimestamp(progress.time / 1e6, UTC)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id!r}, reason={self.reason!r})"

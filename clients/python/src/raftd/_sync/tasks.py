@@ -33,6 +33,11 @@ class Background:
         """A thread cannot be interrupted."""
 
 
+def run_to_end(work: Callable[[], None]) -> None:
+    """A thread is never cancelled."""
+    work()
+
+
 class CallOrder(nullcontext[None]):
     """The calls of concurrent threads have no order."""
 

@@ -19,10 +19,9 @@ from .._lease import Lease
 from .._messages import new_key
 from .._operations.jobs import Jobs
 from .._transactions import Delete, Put, transaction
-from .holding import despite_cancellation
 from .job_runner import RETRY_SECONDS, TICK_SECONDS, Context, Handler, JobRunner, log
 from .lease_pool import LeasePool
-from .tasks import Background, Monitor
+from .tasks import Background, Monitor, run_to_end
 from .transport import Transport
 from .watch import Watch
 
@@ -70,7 +69,7 @@ class Worker:
             self._schedule(lambda: self._failure or (stop and stop.is_set()))
         finally:
             self._scheduler.is_stopping = True
-            despite_cancellation(self._shut_down())
+            run_to_end(self._shut_down)
         if self._failure:
             raise self._failure
 
@@ -135,6 +134,9 @@ class Worker:
             work()
         except Exception as error:
             if not isinstance(error, RaftdError) or (isinstance(error, MISCONFIGURED) and not self._has_worked):
+                # Nobody may be waiting for the task of `work`.
+                if not (self._failure or self._scheduler.is_stopping):
+                    log.error("queue %s: the worker is stopping: %s", self._layout.name, error)
                 self._failure = self._failure or error
             elif not self._is_closed:
                 log.warning("queue %s: the worker will retry: %s", self._layout.name, error)
