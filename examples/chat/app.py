@@ -16,9 +16,10 @@ from fastapi.responses import FileResponse, PlainTextResponse, StreamingResponse
 
 @asynccontextmanager
 async def lifespan(_: FastAPI) -> AsyncIterator[None]:
-    jobs = asyncio.create_task(store.run_jobs())
+    worker = asyncio.create_task(store.queue.work(store.generate, lease_ttl=6))
     yield
-    jobs.cancel()
+    worker.cancel()
+    await asyncio.wait([worker])  # it finishes its jobs, or hands them back
 
 
 def user_prefix(user: Annotated[str, Query(min_length=1, max_length=32)]) -> str:

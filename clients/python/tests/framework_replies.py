@@ -6,7 +6,8 @@ from typing import Any
 from uuid import uuid4
 
 import pytest
-from raftd import AsyncClient, AsyncReplies, AsyncReply, Lease
+from guide import working
+from raftd import AsyncClient, AsyncReplies, AsyncReply, Job, Lease
 from replies import LONG, crash, shown, status_of
 
 INSTRUCTIONS = "secret instructions"
@@ -123,4 +124,24 @@ async def check_failure(framework: Framework) -> None:
         await framework.replies.reply("r2").start(set={"title": "question"})
 
 
-CHECKS = [check_reruns, check_stop, check_interrupted_tools, check_failure]
+async def check_queued_retries(framework: Framework) -> None:
+    """An exception at each place is retried. Then one at every attempt fails the reply."""
+
+    async def handle(job: Job) -> None:
+        framework.fail_at = job.data["place"] if job.attempt <= job.data["failures"] else None
+        await framework.job(str(job.reply_id))
+
+    async def ask(place: str, failures: int) -> dict[str, Any]:
+        reply = framework.replies.reply(f"{place}, {failures}")
+        await reply.start(job=queue.job({"place": place, "failures": failures}))
+        return (await shown(reply))[1]
+
+    queue = framework.client.queue(framework.user)
+    async with working(queue.work(handle, attempts=2, backoff=0, lease_ttl=LONG)):
+        for turn, place in enumerate(PLACES, start=1):
+            assert (await ask(place, 1))["status"] == "complete" and framework.mails == turn
+            assert await framework.texts() == [QUESTION, "Checking. ", "Sent."] * turn
+        assert await ask(PLACES[0], 2) == {"status": "failed", "reason": "ConnectionError"}
+
+
+CHECKS = [check_reruns, check_stop, check_interrupted_tools, check_failure, check_queued_retries]

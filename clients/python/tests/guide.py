@@ -1,11 +1,12 @@
 """The programs in a document, as a reader runs them."""
 
+import asyncio
 import io
 import re
 import subprocess
 import sys
-from collections.abc import Iterable
-from contextlib import redirect_stdout
+from collections.abc import AsyncIterator, Coroutine, Iterable
+from contextlib import asynccontextmanager, redirect_stdout
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +27,20 @@ def framework_example(containing: str) -> dict[str, Any]:
     names: dict[str, Any] = {}
     exec(program, names)
     return names
+
+
+def queue_rules() -> list[str]:
+    """Those that docs/agents/frameworks.md adds for every framework."""
+    return re.findall(r"--write '(\w+/queues/.+?)'", (REPOSITORY / "docs/agents/frameworks.md").read_text())
+
+
+@asynccontextmanager
+async def working(worker: Coroutine[Any, Any, None]) -> AsyncIterator[None]:
+    """Runs a queue's worker during the block, and raises its error."""
+    async with asyncio.TaskGroup() as group:
+        task = group.create_task(worker)
+        yield
+        task.cancel()
 
 
 def pointed_at(urls: list[str], program: str) -> str:

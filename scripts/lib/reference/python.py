@@ -8,7 +8,7 @@ from .markdown import blocks, codes
 from .python_source import Function, Package, Symbol, annotation, bases_of, fields_of, methods_of, signature
 
 MAIN_MODULE = "raftd"
-FIRST = ["Client", "Session", "Heaps", "Heap", "Lease", "Watch", "Reply", "Follower", "Writer"]
+FIRST = ["Client", "Session", "Heaps", "Heap", "Lease", "Watch", "Reply", "Queue", "Follower", "Writer"]
 """Other classes follow in the order of `__all__`."""
 
 

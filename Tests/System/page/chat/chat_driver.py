@@ -50,6 +50,13 @@ class Example:
         with urlopen(self.node + path, timeout=HANG_SECONDS) as response:
             return response.read().decode()
 
+    @property
+    def workers(self) -> list[int]:
+        """The ids of the processes that hold the queue's leases."""
+        leases = json.loads(self.stored("/v1/leases?prefix=queues/chat/"))["leases"]
+        owners = {int(lease["owner"].rpartition(":")[2]) for lease in leases}
+        return [pid for pid in descendants(self.process.pid) if pid in owners]
+
     def nodes_with(self, text: str) -> set[str]:
         """The nodes whose files contain the text."""
         data = self.folder / "data"

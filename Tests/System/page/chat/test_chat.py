@@ -1,8 +1,10 @@
 """examples/chat in Chromium, with a mock model. `--tour DIR` saves screenshots, including docs/images/chat.png."""
 
 import json
+import os
 import re
 from itertools import product
+from signal import SIGKILL, SIGTERM
 from threading import Thread
 from urllib.parse import urlencode
 from uuid import uuid4
@@ -28,7 +30,7 @@ def model():
 def example(model, tmp_path_factory):
     with running(tmp_path_factory.mktemp("chat"), model.settings) as example:
         yield example
-        until(lambda: "jobs/" not in example.stored("/v1/kv?prefix=jobs/"))
+        until(lambda: not re.search("/(ready|delayed|running)/", example.stored("/v1/kv?prefix=queues/chat/live/")))
     assert "Exception in ASGI application" not in example.output
 
 
@@ -114,6 +116,22 @@ def test_a_reply_survives_a_reload_the_leader_and_its_worker(visit, model, examp
     tab.shows("Count", "again", note=WRITING)
     model.replies["Count"].finish(" é😀\n\ndata: end")
     tab.shows("Count", "again é😀\n\ndata: end")
+
+
+@pytest.mark.parametrize("signal", [SIGTERM, SIGKILL], ids=["terminated", "killed"])
+def test_replies_survive_a_restart_of_all_workers(visit, model, example, signal):
+    questions = [f"{signal.name} {number}" for number in range(3)]
+    tabs = {question: visit(question) for question in questions}
+    for question, tab in tabs.items():
+        begin(tab, model, question)
+    workers = until(lambda: len(found := example.workers) == 2 and found)
+    for question in questions:
+        del model.replies[question]
+        model.replies[question].finish("again")
+    for worker in workers:
+        os.kill(worker, signal)
+    for question, tab in tabs.items():
+        tab.shows(question, "again")
 
 
 @pytest.mark.parametrize("worker", ["alive", "killed"])

@@ -20,7 +20,8 @@ from .users import ChatUser, GraphUser, Probe, User
 
 # The rules that the tutorial and LANGGRAPH.md name.
 TOKENS = {
-    "chat": "--write 'sessions/chats/*' --write 'leases/chats/*' --write 'kv/jobs/*' --write 'leases/jobs/*'",
+    "chat": "--write 'sessions/chats/*' --write 'leases/chats/*' "
+    "--write 'kv/queues/chat/*' --write 'leases/queues/chat/*'",
     "graphs": "--write 'kv/langgraph/*' --write 'sessions/langgraph/*'",
     "probes": "--write 'sessions/probes/*'",
     "judge": "--read '*'",
@@ -80,7 +81,7 @@ class Application:
         if failed := [user.prefix for user in users if not user.has_finished]:
             raise NodeFailure(f"the users of {', '.join(failed)} have failed, or hang")
         client, deadline = self.client("chat"), time.monotonic() + LEAVE_SECONDS
-        while jobs := [job.key for job in client.list(f"jobs/chats/{name or ''}")]:
+        while jobs := [job.key for job in client.list(f"queues/chat/jobs/chats/{name or ''}")]:
             if time.monotonic() > deadline:
                 raise NodeFailure(f"the chat's workers do not finish {', '.join(jobs)}")
             time.sleep(0.5)

@@ -3,7 +3,6 @@
 import asyncio
 import re
 from contextlib import asynccontextmanager
-from functools import partial
 from uuid import uuid4
 
 import pytest
@@ -18,7 +17,7 @@ from google.adk.runners import Runner
 from google.adk.tools import AgentTool, FunctionTool, LongRunningFunctionTool
 from google.adk.workflow import START, RetryConfig, Workflow
 from google.genai.types import Content, FunctionResponse, Part
-from guide import REPOSITORY, framework_example
+from guide import REPOSITORY, framework_example, queue_rules, working
 from raftd import AsyncClient, NotFound
 from raftd.google_adk import RaftdSessionService, stream_reply
 from replies import LONG, crash, shown, status_of, until_text
@@ -345,19 +344,21 @@ async def test_a_reply_of_release_0_7_continues(node):
 @in_loop
 async def test_the_manual_with_its_token_rules(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Google ADK")[1].split("\n## ")[0]
-    token = token_for(closed, re.findall(r"`((?:sessions|leases|kv)/\S+)`", section))
+    token = token_for(closed, re.findall(r"`((?:sessions|leases|kv)/\S+)`", section) + queue_rules())
     example = framework_example("raftd.google_adk")
     paid, pay = payments()
     root = agent(call("pay", amount=5), "Paid", tools=[pay], output_key="user:last")
     async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
         sessions = RaftdSessionService(client)
         replies = sessions.replies(app_name="shop", user_id="ada", session_id="chat")
-        await example["handler"](sessions, "ada", "chat", "r1", "Pay")
-        await example["job"](sessions, root, "ada", "chat", "r1")
-        approval = activity((await shown(replies.reply("r1")))[0], "approval")
-        click = (sessions, partial(example["job"], sessions, root), "ada", "chat", approval["call_id"], True)
-        assert (await (await example["on_click"](*click)).read()).text == "Paid"
-        assert await example["on_click"](*click) is None and paid == [5]
+        common = (client.queue("chat"), sessions, "ada", "chat")
+        async with working(example["work"](*common[:2], root)):
+            await example["ask"](*common, "r1", "Pay")
+            click = (*common, activity((await shown(replies.reply("r1")))[0], "approval")["call_id"], True)
+            reply = await example["on_click"](*click)
+            await example["on_click"](*click)
+            assert (await shown(reply))[1]["status"] == "complete" and (await reply.read()).text == "Paid"
+            assert await example["on_click"](*click) is None and paid == [5]
 
 
 @in_loop

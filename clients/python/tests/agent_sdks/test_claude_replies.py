@@ -10,7 +10,7 @@ from uuid import uuid4
 import claude_agent_sdk as claude
 import pytest
 from generated_replies import FOLLOW_UP, GREETING, QUESTION, World, texts_of
-from guide import REPOSITORY, framework_example
+from guide import REPOSITORY, framework_example, queue_rules, working
 from raftd import AsyncClient, ReplyError
 from raftd.claude_agent import RaftdSessionStore, stream_reply
 from raftd.claude_agent._transcript import public_items
@@ -206,16 +206,20 @@ async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_
 
 @with_client
 async def test_the_manual_decides_a_deferred_call_once(client):
-    async def enqueue(key, reply_id, decisions):
-        await agent.decide()
-        async with agent.options() as options:
-            await example["job"](agent.store, options, key, reply_id)
+    def options_for(decisions):
+        assert decisions == {call: True}
+        return options
 
-    example = framework_example("raftd.claude_agent")
+    example, queue = framework_example("raftd.claude_agent"), client.queue(uuid4().hex)
     agent = Agent(client, ["deferred"])
     await agent.ask(QUESTION)
-    click = (agent.store, enqueue, agent.key, agent.result.deferred_tool_use.id, True)
-    assert (await (await example["on_click"](*click)).read()).text == "All done."
+    click = (queue, agent.store, agent.key, call := agent.result.deferred_tool_use.id, True)
+    reply, _ = [await example["on_click"](*click) for _ in range(2)]
+    assert (await queue.stats()).waiting == 1
+    await agent.decide()
+    async with agent.options() as options, working(example["work"](queue, agent.store, options_for)):
+        await shown(reply)
+    assert (await reply.read()).text == "All done."
     assert await example["on_click"](*click) is None and agent.world.tools == ["deferred_0_0"]
 
 
@@ -298,7 +302,7 @@ def test_the_manual_with_its_token_rules_and_deletion(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Claude Agent SDK")[1].split("\n## ")[0]
     key = {"project_key": claude.project_key_for_directory(), "session_id": str(uuid4())}
     rules = [each.replace("PROJECT", key["project_key"]) for each in re.findall(r"`(\w+/\S+\*)`", section)]
-    token = closed.token("create", f"t{uuid4().hex}", *(f"--write={rule}" for rule in rules))
+    token = closed.token("create", f"t{uuid4().hex}", *(f"--write={rule}" for rule in rules + queue_rules()))
     example = framework_example("raftd.claude_agent")
 
     async def main():
@@ -306,12 +310,14 @@ def test_the_manual_with_its_token_rules_and_deletion(closed):
         async with client, mock_api(count_answers) as env:
             store = RaftdSessionStore(client)
             user, replies = store.user(key["project_key"]), store.replies(key)
+            queue, options = client.queue("chat"), claude.ClaudeAgentOptions(env=env, tools=[])
             assert rules == user.token_rules
             for delete in (lambda: store.delete(key), user.delete):
-                await example["handler"](store, key, "r1", GREETING)
-                await example["job"](store, claude.ClaudeAgentOptions(env=env, tools=[]), key, "r1")
+                await example["ask"](queue, store, key, "r1", GREETING)
+                async with working(example["work"](queue, store, lambda _: options)):
+                    await shown(replies.reply("r1"))
                 assert (await replies.reply("r1").read()).text == "I remember 0 answers."
-                await example["handler"](store, key, "r2", FOLLOW_UP)
+                await example["ask"](queue, store, key, "r2", FOLLOW_UP)
                 assert (await replies.current_reply()).id == "r2" and await replies.reply("r2").stop()
                 assert len((await user.conversations()).conversations) == 1 and await store.list_subkeys(key) == []
                 await delete()

@@ -4,7 +4,6 @@ import asyncio
 import gc
 import re
 from contextlib import nullcontext
-from functools import partial
 from uuid import uuid4
 
 import pytest
@@ -27,7 +26,7 @@ from agents.extensions.handoff_filters import remove_all_tools
 from agents.extensions.memory import EncryptedSession
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from framework_replies import Framework
-from guide import REPOSITORY, framework_example
+from guide import REPOSITORY, framework_example, working
 from raftd import AsyncClient, InvalidRequest, ReplyError, SessionAppend
 from raftd.openai_agents import RaftdSession, pending_approvals, stream_reply
 from replies import crash, shown
@@ -81,22 +80,29 @@ def test_the_manual_with_the_token_that_it_lists(closed):
     page = (REPOSITORY / "docs/agents/frameworks.md").read_text()
     token = token_for(closed, re.findall(r"--write '(.+?)'", page.partition("\n## ")[0]))
     names = framework_example("RaftdSession, stream_reply") | framework_example("RaftdSession, decide")
-    editing = framework_example("truncate=index + 1")
-    editing["RaftdSession"] = RaftdSession
 
     async def main():
         async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
             desk = Desk(client, "ada")
             desk.agent.tools[0].needs_approval = True
-            common = (client, partial(names["job"], client, desk.agent), "ada/chat")
-            for id, question in [("1", "one"), ("1", "one"), ("2", "two")]:
-                await names["ask"](*common, id, question)
-            await editing["edit"](*common, "3", 2, "mail")
-            (obsolete,) = await pending_approvals(client, "ada")
-            await editing["regenerate"](*common, "4", 2)
+            common = (client, "ada/chat")
+
+            async def ask(id, *questions, truncate=None):
+                await names["ask"](*common, id, *questions, truncate=truncate)
+                await shown(RaftdSession(*common).replies().reply(id))
+
+            async with working(names["work"](client, desk.agent)):
+                for id, question in [("1", "one"), ("1", "one"), ("2", "two")]:
+                    await ask(id, question)
+                await ask("3", "mail", truncate=2)
+                (obsolete,) = await pending_approvals(client, "ada")
+                await ask("4", truncate=3)
             (approval,) = await pending_approvals(client, "ada")
             assert await names["on_click"](*common, obsolete.call_id, True) is None
-            assert (await (await names["on_click"](*common, approval.call_id, True)).read()).status == "complete"
+            reply, _ = [await names["on_click"](*common, approval.call_id, True) for _ in range(2)]
+            assert (await client.queue("chat").stats()).waiting == 1
+            async with working(names["work"](client, desk.agent)):
+                assert (await shown(reply))[1]["status"] == "complete"
             assert await desk.texts() == ["one", "Re: one", "mail", "Re: tool"]
 
     asyncio.run(main())

@@ -12,9 +12,9 @@ from google.adk.models.base_llm import BaseLlm
 from google.adk.models.llm_response import LlmResponse
 from google.adk.runners import Runner
 from google.genai.types import Content, Part
-from guide import framework_example
+from guide import framework_example, working
 from raftd import AsyncClient, google_adk, openai_agents
-from replies import LONG, crash, status_of
+from replies import LONG, crash, shown, status_of
 
 from .test_users import token_for
 
@@ -175,13 +175,12 @@ def test_the_manual(node):
             return "sent"
 
         llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
-        in_the_shop = adk.service.replies(app_name="shop", **adk.ids)
-        for example, replies, arguments in [
-            ("raftd.google_adk", in_the_shop, (adk.service, llm, adk.user, "chat")),
-        ]:
-            await replies.reply("r1").start()
-            await framework_example(example)["job"](*arguments, "r1", QUESTION)
-            assert (await replies.reply("r1").read()).text == "Checking. Sent."
+        example, queue = framework_example("raftd.google_adk"), client.queue(adk.user)
+        reply = adk.service.replies(app_name="shop", **adk.ids).reply("r1")
+        await example["ask"](queue, adk.service, adk.user, "chat", "r1", QUESTION)
+        async with working(example["work"](queue, adk.service, llm)):
+            await shown(reply)
+        assert (await reply.read()).text == "Checking. Sent."
 
     with_node(node, test)
 

@@ -6,31 +6,30 @@ from importlib import import_module
 
 import pytest
 from guide import REPOSITORY
-from raftd import Unauthorized
-from replies import shown
+from raftd import ReplyInfo
 from testbed.node import Node
 
 
-def test_it_takes_jobs_after_a_denied_request(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_shutdown_finishes_the_reply(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     async def model(_: object) -> AsyncIterator[str]:
+        has_begun.set()
+        # The worker withdraws its slots when it is told to stop.
+        while await anext(store.client.list("queues/chat/live/slots/"), None):
+            await asyncio.sleep(0.01)
         yield "Hello"
-
-    def deny_once(_: str) -> None:
-        del store.client.holders
-        raise Unauthorized("the token has expired")
 
     async def main() -> None:
         async with store.client:
             chat = store.client.session("chats/ada/1")
             await store.ask(chat, "Hi", 0)
             reply = await chat.current_reply()
-            worker = asyncio.create_task(store.run_jobs())
-            assert await shown(reply) == (["Hello"], {"status": "complete", "reason": None})
-            worker.cancel()
+            async with import_module("app").lifespan(None):
+                await has_begun.wait()
+            assert await reply.read() == ReplyInfo("complete", None, "Hello")
 
+    has_begun = asyncio.Event()
     monkeypatch.setenv("CHAT_NODES", node.url)
     monkeypatch.syspath_prepend(REPOSITORY / "examples/chat")
     store = import_module("store")
     monkeypatch.setattr(store.model, "reply", model)
-    store.client.holders = deny_once
     asyncio.run(main())

@@ -3,13 +3,12 @@
 import asyncio
 import re
 import shlex
-from functools import partial
 from operator import add
 from typing import Annotated, TypedDict
 from uuid import uuid4
 
 import pytest
-from guide import REPOSITORY, framework_example
+from guide import REPOSITORY, framework_example, queue_rules, working
 from langchain.agents import create_agent
 from langchain_core.language_models import GenericFakeChatModel
 from langchain_core.messages import AIMessage, AIMessageChunk, RemoveMessage, ToolMessage
@@ -363,7 +362,8 @@ def test_a_saver_with_its_own_token_needs_no_access_to_the_lease(closed):
 
 def test_the_manual_works_with_the_rules_that_it_lists(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().partition("## LangGraph")[2]
-    token = closed.token("create", "graphs", *shlex.split(re.search("`(--write .*?)`", section)[1])).strip()
+    rules = shlex.split(re.search("`(--write .*?)`", section)[1]) + [f"--write={rule}" for rule in queue_rules()]
+    token = closed.token("create", "graphs", *rules).strip()
     example = framework_example("raftd.langgraph")
 
     def review(_):
@@ -372,26 +372,31 @@ def test_the_manual_works_with_the_rules_that_it_lists(closed):
     async def main():
         async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
             graph = example["build"](client, says("One", "Two", "Edited", "Regenerated"), [])
-            job, replies = partial(example["job"], client, graph), thread_replies(client, "t")
             config = {"configurable": {"thread_id": "t"}}
-            for id in "12":
-                await example["ask"](client, job, "t", id, f"Question {id}")
-            for answer, question in ("Edited", ["Another"]), ("Regenerated", []):
-                inputs = [each async for each in graph.aget_state_history(config, filter={"source": "input"})]
-                await replies.reply(answer).start(append=question)
-                await job("t", answer, checkpoint_id=inputs[0].config["configurable"]["checkpoint_id"])
-                assert (await replies.reply(answer).read()).text == answer
-                history = (await graph.aget_state(config)).values["messages"]
-                assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
+
+            async def ask(id, *questions, **options):
+                await example["ask"](client, "t", id, *questions, **options)
+                return (await shown(thread_replies(client, "t").reply(id)))[0]
+
+            async with working(example["work"](client, graph)):
+                for id in "12":
+                    await ask(id, f"Question {id}")
+                for answer, question in ("Edited", ["Another"]), ("Regenerated", []):
+                    inputs = [each async for each in graph.aget_state_history(config, filter={"source": "input"})]
+                    checkpoint = inputs[0].config["configurable"]["checkpoint_id"]
+                    assert await ask(answer, *question, checkpoint_id=checkpoint) == [answer]
+                    history = (await graph.aget_state(config)).values["messages"]
+                    assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
             thread = Thread(client)
             thread.compile(review)
-            common = (client, partial(example["job"], client, thread.graph), thread.name)
-            await example["ask"](*common, "1", "Pay")
-            reply = thread.replies.reply("1")
-            for value in "ab":
-                click = (*common, (await shown(reply))[0][-1]["id"], value)
-                reply = await example["on_click"](*click)
-                assert await example["on_click"](*click) is None
+            async with working(example["work"](client, thread.graph)):
+                await example["ask"](client, thread.name, "1", "Pay")
+                reply = thread.replies.reply("1")
+                for value in "ab":
+                    click = (client, thread.name, (await shown(reply))[0][-1]["id"], value)
+                    reply = await example["on_click"](*click)
+                    await shown(reply)
+                    assert await example["on_click"](*click) is None
             assert (await reply.read()).text == "ab"
 
     asyncio.run(main())
