@@ -1,0 +1,70 @@
+"""What the tests of queues share."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import AbstractAsyncContextManager
+from functools import wraps
+from inspect import signature
+from typing import Any
+from uuid import uuid4
+
+from guide import working
+from raftd import AsyncClient, AsyncQueue, Job
+from raftd._keys import revisions
+from replies import LONG
+from testbed.node import Node
+
+
+def with_queue(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
+    """Runs an asynchronous test, whose first parameters are a client of `node` and a new queue."""
+
+    @wraps(test)
+    def run(node: Node, **fixtures: Any) -> None:
+        async def main() -> None:
+            async with asyncio.timeout(LONG), AsyncClient(node.url, timeout=50) as client:
+                await test(client, client.queue(uuid4().hex), **fixtures)
+
+        asyncio.run(main())
+
+    parameters = list(signature(test).parameters.values())
+    run.__signature__ = signature(test).replace(parameters=[parameters[0].replace(name="node"), *parameters[2:]])  # type: ignore[attr-defined]
+    return run
+
+
+def worker(
+    queue: AsyncQueue, handler: Callable[[Job], Awaitable[object]], **settings: Any
+) -> AbstractAsyncContextManager[None]:
+    defaults: dict[str, Any] = {"lease_ttl": 10 * LONG, "backoff": 0, "grace": 0}
+    return working(queue.work(handler, **defaults | settings))
+
+
+async def until(probe: Callable[[], Awaitable[object]]) -> None:
+    while not await probe():
+        await asyncio.sleep(0.01)
+
+
+async def drained(queue: AsyncQueue) -> bool:
+    """Every job that is left has failed, or is delayed. A job may move while it is counted, but its record does not."""
+    stats = await queue.stats()
+    records = await keys(queue, "jobs/")
+    return not (stats.waiting or stats.running) and len(records) == stats.failed + stats.delayed
+
+
+async def keys(queue: AsyncQueue, prefix: str = "") -> list[str]:
+    return [key async for key, _ in queue._transport.items(revisions(f"queues/{queue.name}/{prefix}", 1000))]
+
+
+async def run_all(
+    queue: AsyncQueue, action: Callable[[Job], Awaitable[object]] | None = None, **settings: Any
+) -> list[Job]:
+    """Works until no job is waiting or running. Returns the attempts in the order of their starts."""
+    jobs = []
+
+    async def handle(job: Job) -> None:
+        jobs.append(job)
+        if action:
+            await action(job)
+
+    async with worker(queue, handle, **settings):
+        await until(lambda: drained(queue))
+    return jobs

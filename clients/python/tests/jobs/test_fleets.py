@@ -1,0 +1,152 @@
+"""Several workers on one queue, and workers whose cluster or token fails."""
+
+import asyncio
+import signal
+from collections import Counter
+from contextlib import AsyncExitStack
+from pathlib import Path
+from uuid import uuid4
+
+import pytest
+from guide import queue_rules
+from raftd import AsyncClient, AsyncQueue, Forbidden, Job, Put, RaftdError
+from raftd._jobs.layout import Progress
+from replies import LONG, shown
+from secured import Closed
+from testbed.cluster import Cluster
+from testbed.programs import Programs
+
+from .support import drained, keys, run_all, until, with_queue, worker
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("producers", [1, 20])
+@with_queue
+async def test_fifty_workers_do_not_compete(client: AsyncClient, queue: AsyncQueue, producers: int) -> None:
+    async def entries_for(workers: int) -> int:
+        done: asyncio.Queue[None] = asyncio.Queue()
+
+        async def produce() -> None:
+            for _ in range(100 // producers):
+                await queue.add(None)
+                await done.get()
+
+        async def is_ready() -> bool:
+            return len([each async for each in client.holders(f"queues/{queue.name}/")]) >= 2 * workers
+
+        async with AsyncExitStack() as stack:
+            for _ in range(workers):
+                own = await stack.enter_async_context(AsyncClient(*client._transport.cluster.urls, timeout=50))
+                await stack.enter_async_context(worker(own.queue(queue.name), lambda _: done.put(None), grace=LONG))
+            await until(is_ready)
+            before = await client.put(queue.name, "")
+            await asyncio.gather(*(produce() for _ in range(producers)))
+            return await client.put(queue.name, "") - before
+
+    one, fifty = await entries_for(1), await entries_for(50)
+    print(f"{one} log entries with one worker, {fifty} with 50")
+    assert fifty <= 1.5 * one
+
+
+@with_queue
+async def test_workers_recover_each_orphan_once(client: AsyncClient, queue: AsyncQueue) -> None:
+    root = f"queues/{queue.name}/"
+    orphan = Progress(token=1, lease="expired", worker="dead").encode()
+    for id in range(50):
+        await client.transaction([], [Put(f"{root}jobs/{id}", '{"data":0}'), Put(f"{root}live/running/{id}", orphan)])
+    runs = await asyncio.gather(*(run_all(queue) for _ in range(8)))
+    assert Counter((job.id, job.attempt) for jobs in runs for job in jobs) == {(str(id), 2): 1 for id in range(50)}
+
+
+@with_queue
+async def test_an_unresponsive_worker_loses_its_slots(client: AsyncClient, queue: AsyncQueue) -> None:
+    live = f"queues/{queue.name}/live/"
+    await client.transaction([], [Put(f"{live}workers/stuck", "{}"), Put(f"{live}slots/stuck/0", '{"rank":-1}')])
+    await queue.add(None)
+    assert len(await run_all(queue)) == 1 and await keys(queue) == [f"{live}workers/stuck"]
+
+
+@with_queue
+async def test_a_worker_continues_after_its_keys_are_deleted(client: AsyncClient, queue: AsyncQueue) -> None:
+    started: asyncio.Queue[Job] = asyncio.Queue()
+    async with worker(queue, started.put):
+        for _ in range(2):
+            await queue.add(None)
+            await started.get()
+            await until(lambda: drained(queue))
+            await client.delete_prefix(f"queues/{queue.name}/")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_a_worker_stops_during_an_outage(programs: Programs, tmp_path: Path, fault: signal.Signals) -> None:
+    async def main(cluster: Cluster) -> None:
+        async def handle(_: Job) -> None:
+            cluster.nodes[0].send_signal(fault)
+            stop.set()
+
+        stop = asyncio.Event()
+        async with asyncio.timeout(LONG), AsyncClient(cluster.nodes[0].url, timeout=5) as client:
+            await client.queue("q").add(None)
+            await client.queue("q").work(handle, lease_ttl=3, grace=0.5, stop=stop)
+            cluster.nodes[0].kill()
+            cluster.start()
+            assert [job.attempt for job in await run_all(client.queue("q"))] == [2]
+
+    with Cluster.on_free_ports(programs, tmp_path, count=1) as cluster:
+        cluster.start()
+        asyncio.run(main(cluster))
+
+
+@pytest.mark.extended
+def test_a_full_cluster_finishes_and_removes_jobs(programs: Programs, tmp_path: Path) -> None:
+    async def main(url: str) -> None:
+        async def fill(job: Job) -> None:
+            for size in 50_000, 2000, 0:
+                with pytest.raises(RaftdError, match="max-state-size"):
+                    for _ in range(1000):
+                        await queue.add("x" * size, id=f"filler/{uuid4()}", delay=LONG)
+            filled.append(job.id)
+
+        async def is_done() -> bool:
+            return not await keys(queue, "jobs/first")
+
+        filled: list[str] = []
+        async with asyncio.timeout(LONG), AsyncClient(url, timeout=50) as client:
+            queue = client.queue("q")
+            await queue.add(None, id="first")
+            async with worker(queue, fill, concurrency=1):
+                await until(is_done)
+                assert await queue.remove("filler/") and filled == ["first"]
+            await queue.add(None)
+            assert len(await run_all(queue)) == 1
+
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-state-size=2MiB"], count=1) as cluster:
+        cluster.start()
+        asyncio.run(main(cluster.nodes[0].url))
+
+
+def test_the_token_rules(closed: Closed) -> None:
+    def connect(*rules: str) -> AsyncClient:
+        token = closed.token("create", f"t{uuid4().hex}", *rules).strip()
+        return AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
+
+    async def handle(job: Job) -> None:
+        async with full.session("ada/1").reply("r") as reply:
+            await reply.write("Hello")
+
+    async def main() -> None:
+        async with asyncio.timeout(LONG), full, producer, reader:
+            await producer.session("ada/1").reply("r").start(job=producer.queue("chat").job(None), timeout=0.01)
+            with pytest.raises(Forbidden):
+                await producer.queue("chat").work(handle)
+            reply = reader.session("ada/1").reply("r")
+            assert "end" not in "".join([each async for each in reply.events(duration=0.5)])
+            assert len(await run_all(full.queue("chat"), handle, lease_ttl=4)) == 1
+            assert (await shown(reply))[0] == ["Hello"] and await full.queue("chat").remove("ada/") == 0
+
+    own = ["--write=sessions/ada/*", "--write=leases/ada/*"]
+    full = connect(*own, *(f"--write={rule}" for rule in queue_rules()))
+    producer = connect(*own, "--write=kv/queues/chat/*")
+    reader = connect("--read=sessions/ada/*")
+    asyncio.run(main())
