@@ -62,6 +62,8 @@ export class ReplyLog {
     /** @type {import("./entries.js").Changes} */
     let queued = {};
     if (job) {
+      // The cluster sees it only when the reply ends, where a rejection would block the conversation.
+      if (!(ttl >= 1)) throw new RangeError(`logTtl must be at least 1, not ${ttl}`);
       const id = job._id ?? this.log.name;
       const link = { conversation: this.#conversation, id: this.id, framework: !this.storesMessage };
       question = { ...question, keys: [...question.keys ?? [], ...job._writes(id, link)] };

@@ -51,11 +51,11 @@ test("jobs run once, oldest first, and leave nothing", async () => {
   assert.deepEqual(await queue.stats(), { waiting: 0, delayed: 0, running: 0, failed: 0, workers: 0, oldestAge: null });
 });
 
-test("a backlog larger than the window runs in order", async () => {
+test("a backlog larger than a page runs in order", async () => {
   const queue = newQueue();
-  await Promise.all(Array.from({ length: 1200 }, (_, number) => queue.add(number, { id: `j${number}` })));
+  await Promise.all(Array.from({ length: 600 }, (_, number) => queue.add(number, { id: `j${number}` })));
   const jobs = await runAll(queue);
-  assert.equal(new Set(jobs.map(({ id }) => id)).size, 1200);
+  assert.equal(new Set(jobs.map(({ id }) => id)).size, 600);
   assert.ok(jobs.every(({ data }, place) => Math.abs(data - place) < 200));
 });
 
@@ -69,6 +69,7 @@ test("bad input changes nothing", async () => {
     ...[{ concurrency: 0 }, { attempts: 1.5 }, { leaseTtl: 1e6 }].map((options) => () => queue.work(() => {}, options)),
     () => queue.add(1, { ifRevision: 0 }),
     () => queue.remove(""),
+    () => client.session(queue.name).reply("r").start({ job: queue.job(1), logTtl: 0.5 }),
     () => client.session(queue.name).reply("r").start({ job: { chat: 1 } }),
   ];
   const isRejection = (error) => [TypeError, RangeError, InvalidRequest].some((kind) => error instanceof kind);

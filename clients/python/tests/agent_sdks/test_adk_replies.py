@@ -351,7 +351,7 @@ async def test_the_manual_with_its_token_rules(closed):
     async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
         sessions = RaftdSessionService(client)
         replies = sessions.replies(app_name="shop", user_id="ada", session_id="chat")
-        common = (client.queue("chat"), sessions, "ada", "chat")
+        common = (client.queue("chat"), sessions, {"app_name": "shop", "user_id": "ada", "session_id": "chat"})
         async with working(example["work"](*common[:2], root)):
             await example["ask"](*common, "r1", "Pay")
             click = (*common, activity((await shown(replies.reply("r1")))[0], "approval")["call_id"], True)

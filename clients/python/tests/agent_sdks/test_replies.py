@@ -177,7 +177,7 @@ def test_the_manual(node):
         llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
         example, queue = framework_example("raftd.google_adk"), client.queue(adk.user)
         reply = adk.service.replies(app_name="shop", **adk.ids).reply("r1")
-        await example["ask"](queue, adk.service, adk.user, "chat", "r1", QUESTION)
+        await example["ask"](queue, adk.service, {"app_name": "shop", **adk.ids}, "r1", QUESTION)
         async with working(example["work"](queue, adk.service, llm)):
             await shown(reply)
         assert (await reply.read()).text == "Checking. Sent."

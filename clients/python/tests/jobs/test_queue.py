@@ -58,6 +58,7 @@ async def test_bad_input_changes_nothing(client: AsyncClient, queue: AsyncQueue)
         lambda: queue.work(fail, backoff=nan),
         lambda: queue.work(None),  # type: ignore[arg-type]
         lambda: queue.remove(""),
+        lambda: client.session(queue.name).reply("r").start(job=queue.job(1), log_ttl=0.5),
         lambda: client.session(queue.name).reply("r").start(job={"chat": 1}),  # type: ignore[arg-type]
     ]
     for call in calls:

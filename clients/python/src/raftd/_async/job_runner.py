@@ -66,31 +66,31 @@ class JobRunner:
 
     async def run(self) -> None:
         """If it fails after the claim, the scheduler hands the job back."""
-        context, slot = self._context, self._run.slot
+        leases = self._context.leases
+        is_reusable = False
+        try:
+            lease, claimed = await self._claim()
+            is_reusable = claimed is None or await self._run_claimed(*claimed, lease)
+        finally:
+            if self._lease and is_reusable:
+                leases.give_back(self._lease)
+            elif self._lease:
+                leases.drop(self._lease)
+
+    async def _claim(self) -> tuple[Lease, tuple[Entry, KeyValue | None] | None]:
+        context = self._context
+        clock = context.transport.cluster.clock
         claimed = None
         try:
             self._lease = lease = await context.leases.take(self._run.entry.progress.token)
-            asked_at = context.transport.cluster.clock()
-            claimed = await context.transport.run(context.jobs.claim(slot, self._run.entry, lease))
+            asked_at = clock()
+            claimed = await context.transport.run(context.jobs.claim(self._run.slot, self._run.entry, lease))
             if claimed is None:
-                await context.transport.execute(
-                    Wait(pause_after_lost_claim(context.transport.cluster.clock() - asked_at))
-                )
-        except BaseException:
-            if self._lease:
-                context.leases.drop(self._lease)
-            raise
+                await context.transport.execute(Wait(pause_after_lost_claim(clock() - asked_at)))
+            return lease, claimed
         finally:
             with context.monitor:
-                context.scheduler.end_write(slot.key, claimed[0].revision if claimed else 0)
-        if claimed is None:
-            context.leases.give_back(lease)
-            return
-        is_reusable = False
-        try:
-            is_reusable = await self._run_claimed(*claimed, lease)
-        finally:
-            context.leases.give_back(lease) if is_reusable else context.leases.drop(lease)
+                context.scheduler.end_write(self._run.slot.key, claimed[0].revision if claimed else 0)
 
     async def _run_claimed(self, entry: Entry, record: KeyValue | None, lease: Lease) -> bool:
         """Returns whether the lease can serve another job."""

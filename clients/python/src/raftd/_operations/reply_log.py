@@ -79,6 +79,9 @@ class ReplyLog:
         question = replace(question, set={**question.set, POINTER: self.id})
         queued = Write()
         if job:
+            # The cluster sees it only when the reply ends, where a rejection would block the conversation.
+            if not ttl >= 1:
+                raise ValueError(f"log_ttl must be at least 1 second, not {ttl}")
             id = job._id or self.log.name
             link = ReplyLink(self._conversation, self.id, self.framework is not None)
             question = replace(question, keys=[*question.keys, *job._writes(id, link)])
