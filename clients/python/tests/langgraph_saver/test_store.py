@@ -201,6 +201,23 @@ def test_a_field_may_have_the_name_of_an_operator():
     assert [item.key for item in store.search(NOTES, filter=query)] == ["query"]
 
 
+@pytest.mark.parametrize("index", [None, INDEX])
+def test_a_query_without_an_index_warns_once(index, caplog):
+    store = RaftdStore(MemoryClient(), index=index)
+    store.search(NOTES)
+    assert not caplog.text
+    asyncio.run(store.asearch(NOTES, query="tea"))
+    store.search(NOTES, query="tea")
+    assert caplog.text.count("has no index") == (index is None)
+
+
+@pytest.mark.parametrize(("fields", "of_item"), [("text", None), (["other"], "text")])
+def test_a_string_names_one_field(fields, of_item):
+    store = RaftdStore(MemoryClient(), index=INDEX | {"fields": fields})
+    store.put(NOTES, "a", {"text": "tea", "t": "coffee"}, index=of_item)
+    assert store.search(NOTES, query="tea")[0].score == pytest.approx(1)
+
+
 def test_mistakes_are_named():
     store = RaftdStore(client := MemoryClient(), index=INDEX)
     store.put(NOTES, "a", {"text": "tea"})

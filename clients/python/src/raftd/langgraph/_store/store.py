@@ -1,6 +1,7 @@
 """The store as LangGraph calls it: it embeds texts, and carries out the steps of `batch`."""
 
 import asyncio
+import logging
 import time
 from collections.abc import Iterable
 from contextlib import AbstractContextManager
@@ -27,8 +28,10 @@ class RaftdStore(BaseStore):
     """Long-term memory in raftd, with blocking and async methods.
 
     With `index`, `search` ranks items by cosine similarity to the query. Without a query, it returns the most recently
-    updated first. Filters and vectors are evaluated in the client: the first search reads all items under its prefix,
-    and later ones their keys and what has changed. The store caches up to 128 MiB for that.
+    updated first. So does a query without `index`, which logs a warning once.
+
+    Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
+    their keys and what has changed. The store caches up to 128 MiB for that.
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
@@ -56,6 +59,7 @@ class RaftdStore(BaseStore):
         self.ttl_config = ttl
         ttl = ttl or {}
         seconds("default_ttl", ttl.get("default_ttl"))
+        self._warns_of_query = not index
         self._omits_expired = ttl.get("omit_expired", True)
         self._serde = serde or JsonPlusSerializer()
         self._runner = Runner(client)
@@ -104,4 +108,11 @@ class RaftdStore(BaseStore):
         cluster = self._runner.cluster
         has_writes = any(isinstance(each, PutOp) for each in listed)
         files = replace(FILES, fence=Fence.of(cluster) or fence_of_graph(cluster)) if has_writes else FILES
-        return Batch(listed, self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files)
+        batch = Batch(listed, self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files)
+        if self._warns_of_query and batch.queries:
+            self._warns_of_query = False
+            logging.getLogger("raftd.langgraph").warning(
+                "this RaftdStore has no index, so search ignores its query and returns the most recently updated "
+                "items. Pass index= to RaftdStore: the index in langgraph.json does not apply to it."
+            )
+        return batch

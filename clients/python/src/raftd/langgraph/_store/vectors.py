@@ -13,6 +13,7 @@ def texts(put: PutOp, index: IndexConfig | None) -> list[str]:
     if not index or put.value is None or put.index is False:
         return []
     paths = (index.get("fields") or ["$"]) if put.index is None else put.index
+    paths = [paths] if isinstance(paths, str) else paths
     return list(dict.fromkeys(text for path in paths for text in get_text_at_path(dict(put.value), path)))
 
 
