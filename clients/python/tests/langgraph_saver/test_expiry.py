@@ -2,6 +2,7 @@
 
 import asyncio
 from functools import partial
+from itertools import pairwise
 from threading import Event
 
 import pytest
@@ -73,6 +74,34 @@ def test_an_item_ends_unless_it_is_read(clock):
     assert store.list_namespaces() == [("got",), ("lasting",), ("searched",)]
     assert RaftdStore(client, ttl={"omit_expired": False}).get(("peeked",), "key", refresh_ttl=False)
     assert (store.sweep_ttl(), len(client.entries)) == (1, 3)
+
+
+@pytest.mark.parametrize("size", [10, 5000])
+def test_reads_keep_an_item_for_its_ttl_and_rarely_rewrite_it(size, clock, random):
+    def exists(minutes_later):
+        clock.minutes += minutes_later
+        found = store.get(NOTES, "a", refresh_ttl=False)
+        clock.minutes -= minutes_later
+        return found is not None
+
+    store = RaftdStore(client := MemoryClient(), ttl={"default_ttl": 100})
+    store.put(NOTES, "a", {"text": "x" * size})
+    assert exists(99.99) and exists(100.01) == (size > 1024)
+    rewrites = [] if size < 1024 else [0]
+    for _ in range(200):
+        clock.minutes += random.choice([0, 0.01, 1, 1, 4, 99.9])
+        before = client.bytes_written
+        assert store.get(NOTES, "a") if random.random() < 0.5 else store.search(NOTES)
+        rewrites += [clock.minutes] * (client.bytes_written > before)
+        assert exists(99.99) and not exists(105.01)
+    assert min(later - earlier for earlier, later in pairwise(rewrites)) > 4.99
+
+
+def test_without_refreshes_an_item_expires_on_time(clock):
+    store = RaftdStore(MemoryClient(), ttl={"default_ttl": 100, "refresh_on_read": False})
+    store.put(NOTES, "a", {"text": "x" * 5000})
+    clock.minutes = 100.01
+    assert store.get(NOTES, "a") is None
 
 
 def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):

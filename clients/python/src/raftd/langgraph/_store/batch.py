@@ -30,7 +30,18 @@ from .._steps import (
 from .._sweeper import seconds
 from . import vectors
 from .filters import has_fields, meets
-from .items import FILES, ROOT, Header, Namespace, StoredItem, item_key, namespace_prefix, place_of
+from .items import (
+    FILES,
+    ROOT,
+    SMALL_ITEM_BYTES,
+    TTL_MARGIN,
+    Header,
+    Namespace,
+    StoredItem,
+    item_key,
+    namespace_prefix,
+    place_of,
+)
 from .reader import Reader
 from .writer import Writer
 
@@ -43,6 +54,7 @@ class Batch:
     serde: SerializerProtocol
     index: IndexConfig | None
     omits_expired: bool
+    refreshes_on_read: bool
     reader: Reader
     writer: Writer
     files: Files
@@ -171,7 +183,9 @@ class Batch:
             return None
         format, content = self.serde.dumps_typed(dict(put.value))
         packed = [vectors.packed(self._documents[text]) for text in vectors.texts(put, self.index)]
+        body = b"".join([*packed, content])
         ttl = seconds("ttl", put.ttl)
+        margin = TTL_MARGIN if self.refreshes_on_read and len(body) > SMALL_ITEM_BYTES else 0
         header = Header(
             format,
             created=self.now,
@@ -179,10 +193,10 @@ class Batch:
             first_revision=0,
             position=position,
             ttl=ttl,
-            expiry=None if ttl is None else self.now + ttl,
+            expiry=None if ttl is None else self.now + ttl * (1 + margin),
             vector_sizes=[len(vector) for vector in packed],
         )
-        return StoredItem(key, header, b"".join([*packed, content]))
+        return StoredItem(key, header, body)
 
     def _renew(self, items: Iterable[StoredItem]) -> Steps[None]:
         """Whoever has changed an item meanwhile has renewed it, or deleted it."""

@@ -21,6 +21,11 @@ ROOT = "langgraph/store/"
 FILES = Files(ROOT, "langgraph/uploads/")
 Namespace = tuple[str, ...]
 
+TTL_MARGIN = 0.05
+"""A renewal rewrites the item. It adds this part of the TTL, during which further reads need not write."""
+SMALL_ITEM_BYTES = 1024
+"""A larger item is put with that margin, so that its first reads do not write either."""
+
 
 def namespace_prefix(namespace: Namespace) -> str:
     return ROOT + "".join(_encoded(label) + "/" for label in namespace)
@@ -113,11 +118,11 @@ class StoredItem:
         return self.header.expiry is not None and self.header.expiry <= now
 
     def renewed(self, now: float) -> "StoredItem | None":
-        """The item with its whole ttl ahead. None if that would not keep it any longer."""
+        """The item with its TTL and the margin ahead. None if it still has its whole TTL."""
         ttl, expiry = self.header.ttl, self.header.expiry
         if ttl is None or expiry is None or now + ttl <= expiry:
             return None
-        return replace(self, header=replace(self.header, expiry=now + ttl))
+        return replace(self, header=replace(self.header, expiry=now + ttl * (1 + TTL_MARGIN)))
 
     def succeeding(self, old: "StoredItem") -> "StoredItem":
         """The item as an update of another: it keeps the time and the order of that one's creation."""

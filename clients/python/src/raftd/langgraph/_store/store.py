@@ -35,7 +35,8 @@ class RaftdStore(BaseStore):
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
-    `sweep_interval_minutes`.
+    `sweep_interval_minutes`. Unless `refresh_on_read` is False, an item may outlive its TTL by 5 %, so that reads
+    rewrite it at most once in that time.
 
     An item above the nodes' `--max-value-size` is stored in a heap. `part_size` is the number of bytes that a batch
     writes at a time, at most that limit.
@@ -61,6 +62,7 @@ class RaftdStore(BaseStore):
         seconds("default_ttl", ttl.get("default_ttl"))
         self._warns_of_query = not index
         self._omits_expired = ttl.get("omit_expired", True)
+        self._refreshes_on_read = ttl.get("refresh_on_read", True)
         self._serde = serde or JsonPlusSerializer()
         self._runner = Runner(client)
         self._reader = Reader(self._runner.cluster.access)
@@ -108,7 +110,16 @@ class RaftdStore(BaseStore):
         cluster = self._runner.cluster
         has_writes = any(isinstance(each, PutOp) for each in listed)
         files = replace(FILES, fence=Fence.of(cluster) or fence_of_graph(cluster)) if has_writes else FILES
-        batch = Batch(listed, self._serde, self.index_config, self._omits_expired, self._reader, self._writer, files)
+        batch = Batch(
+            listed,
+            self._serde,
+            self.index_config,
+            self._omits_expired,
+            self._refreshes_on_read,
+            self._reader,
+            self._writer,
+            files,
+        )
         if self._warns_of_query and batch.queries:
             self._warns_of_query = False
             logging.getLogger("raftd.langgraph").warning(
