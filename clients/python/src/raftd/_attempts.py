@@ -145,7 +145,7 @@ def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], fl
     reply = yield step
     if node.identity is Identity.RAFTD and isinstance(reply, Answer) and reply.status < 300:
         return reply
-    if not isinstance(reply, Answer) or not _is_final(call, reply):
+    if not isinstance(reply, Answer) or not _is_final(call, reply) or (call.has_fallback and reply.status >= 300):
         return reply
     if not is_probed_first and addresses.needs_probe_after(node, request, reply):
         time_left = deadline + step.pauses.seconds + reply.moving_seconds - clock()

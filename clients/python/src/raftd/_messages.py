@@ -116,6 +116,8 @@ class Call(Generic[T]):
     """Whether `read` takes an answer that would otherwise be an error, or be tried again."""
     needs_key: bool = True
     """False for a write whose own condition makes a retry safe without an Idempotency-Key."""
+    has_fallback: bool = False
+    """True if the caller can do without this route. A proxy that rejects it is then not a wrong address."""
 
 
 @dataclass(slots=True)

@@ -67,7 +67,7 @@ async def test_an_artifact_expires_after_its_session(url, monkeypatch):
 
 @pytest.mark.ci
 def test_a_search_sees_a_change_on_any_page_of_the_keys(url, random, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._store.reader.LARGEST_PAGE", 2)
+    monkeypatch.setattr("raftd.langgraph._store.reader.SCAN_PAGE", 2)
     with Client(url, timeout=50) as client:
         store = RaftdStore(client)
         for number in range(40):

@@ -44,9 +44,8 @@ def put(saver, thread):
     return saver.aput({"configurable": {"thread_id": thread, "checkpoint_ns": ""}}, checkpoint, {}, {"text": "1"})
 
 
-@pytest.mark.parametrize("count", [3, 120], ids=["listed", "probed"])
 @in_loop
-async def test_a_search_returns_the_items_of_its_token(closed, count):
+async def test_a_search_returns_the_items_of_its_token(closed):
     async def owners():
         return {item.namespace[-1] for item in await store.asearch((root,), limit=200)}
 
@@ -54,9 +53,10 @@ async def test_a_search_returns_the_items_of_its_token(closed, count):
     async with shared_client(closed) as client:
         tokens = {name: token_for(closed, [f"kv/langgraph/store/{root}/{name}/*"]) for name in ("ada", "bob")}
         store = RaftdStore(client)
-        await store.abatch(PutOp((root, "ada"), str(number), {}) for number in range(count))
+        await store.abatch(PutOp((root, "ada"), str(number), {}) for number in range(3))
         await store.aput((root, "bob"), "newest", {})
         for name in ["staff", "bob", "ada", "staff", "ada", "bob"]:
+            await store.abatch(PutOp((root, owner), uuid4().hex, {}) for owner in tokens)
             expected = {name} if name in tokens else set(tokens)
             assert await using(tokens.get(name, TOKEN.get()), owners()) == expected
 

@@ -109,7 +109,7 @@ def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):
     for key in "abc":
         store.put(NOTES, key, {})
     clock.minutes = 5
-    client.interpose(1, lambda: store.delete(NOTES, "a"))
+    client.interpose(2, lambda: store.delete(NOTES, "a"))
     store.search(NOTES)
     clock.minutes = 12
     assert [item.key for item in store.search(NOTES, refresh_ttl=False)] == ["c", "b"]

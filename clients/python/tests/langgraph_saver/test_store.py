@@ -3,99 +3,31 @@
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
-from math import inf
-from random import Random
 
 import pytest
-from langgraph.store.base import GetOp, Item, ListNamespacesOp, MatchCondition, PutOp, SearchOp
-from langgraph.store.memory import InMemoryStore
+from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 
 from .memory import MemoryClient
+from .store_model import INDEX, Model, random_operation
 
-LABELS = ["a", "a/b", "!ü"]
 NOTES = ("notes",)
-
-
-def embed(texts):
-    return [[source.gauss() for _ in range(8)] for source in map(Random, texts)]
-
-
-INDEX = {"dims": 8, "embed": embed, "fields": ["text", "lines[*]"]}
-
-
-def random_operation(random):
-    def path(shortest, labels=LABELS):
-        return tuple(random.choices(labels, k=random.randint(shortest, 2)))
-
-    number, key = random.randrange(4), random.choice(["", "a", "!a", "a/b%"])
-    page = {"limit": random.choice([0, 1, 3, 100]), "offset": random.choice([0, 0, 2])}
-    comparison = {random.choice(["$eq", "$ne", "$gt", "$gte", "$lt", "$lte"]): number}
-    filters = [None, {"n": number}, {"n": comparison}, {"in": {"n": comparison}}, {"list": [number]}, {"none": None}]
-    text, *lines = (str(random.random()) for _ in range(3))
-    value = {"n": number, "in": {"n": random.randrange(4)}, "list": [number], "text": text, "lines": lines}
-    kinds = random.sample(["prefix", "suffix"], random.randint(0, 2))
-    conditions = tuple(MatchCondition(kind, path(0, [*LABELS, "*"])) for kind in kinds)
-    return random.choice(
-        [
-            *[PutOp(path(1), key, value, random.choice([None, None, False, ["text"], ["lines[0]"]]))] * 2,
-            PutOp(path(1), key, None),
-            GetOp(path(1), key),
-            SearchOp(path(0), random.choice(filters), **page),
-            SearchOp(path(0), random.choice(filters), page["limit"], query=text),
-            ListNamespacesOp(conditions, random.choice([None, 1, 2]), **page),
-        ]
-    )
-
-
-def plain(result, score):
-    if isinstance(result, list):
-        return [plain(each, score) for each in result]
-    if isinstance(result, Item):
-        return result.namespace, result.key, result.value, score(getattr(result, "score", None))
-    return result
-
-
-def paged(operation, result, ranks):
-    """The page of a complete search result, in the order of the database-backed stores: InMemoryStore has another."""
-    if not isinstance(operation, SearchOp):
-        return result
-    result.sort(key=lambda item: (inf if item.score is None else -item.score, ranks[item.namespace, item.key]))
-    return result[operation.offset : operation.offset + operation.limit]
-
-
-def unpaged(operation):
-    return operation._replace(limit=1000, offset=0) if isinstance(operation, SearchOp) else operation
 
 
 @pytest.mark.ci
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
 def test_random_operations_are_answered_as_by_the_store_in_memory(kind, urls, random, clock):
-    """That store is filled anew each time: it never forgets a namespace, nor the vectors of a replaced value."""
     with Client(*urls, timeout=50) as cleaner:
         cleaner.delete_prefix("langgraph/")
 
     async def compare():
-        store, present = RaftdStore(client := kind(*urls, timeout=50), index=INDEX), {}
-        ranks, created = {}, {}
+        store, model = RaftdStore(client := kind(*urls, timeout=50), index=INDEX), Model()
         for batch in range(200):
             clock.minutes = batch
             operations = [random_operation(random) for _ in range(random.randint(1, 4))]
-            model = InMemoryStore(index=INDEX)
-            model.batch(present.values())
-            reads = sorted(enumerate(operations), key=lambda pair: not isinstance(pair[1], ListNamespacesOp))
-            expected = dict(zip(dict(reads), model.batch([unpaged(each) for _, each in reads]), strict=True))
-            answers = store.batch(operations) if kind is Client else await store.abatch(operations)
-            for number, operation in enumerate(operations):
-                page = paged(operation, expected[number], ranks)
-                roughly = plain(page, lambda score: pytest.approx(score, abs=1e-5))
-                assert plain(answers[number], lambda score: score) == roughly, operation
-            puts = {(each.namespace, each.key): each for each in operations if isinstance(each, PutOp)}
-            for position, place in enumerate(puts):
-                created[place] = created[place] if place in present else (position, -batch)
-                ranks[place] = -batch, created[place]
-            present = {place: put for place, put in (present | puts).items() if put.value is not None}
+            results = store.batch(operations) if kind is Client else await store.abatch(operations)
+            model.check(operations, results, batch)
         if closing := client.close():
             await closing
 

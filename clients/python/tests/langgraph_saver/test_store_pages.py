@@ -41,8 +41,7 @@ def test_pages_beyond_the_cache_do_not_list_the_keys_again(client, folder, monke
     store = RaftdStore(client)
     found = [item for offset in range(0, COUNT, PAGE) for item in store.search(folder, limit=PAGE, offset=offset)]
     assert [item.value["n"] for item in found] == list(range(COUNT))
-    # A node's own writes also change the revision.
-    assert sum(listed) < 5 * COUNT
+    assert sum(listed) == 0
 
 
 @pytest.mark.parametrize("is_before", [True, False], ids=["before", "after"])

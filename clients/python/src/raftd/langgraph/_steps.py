@@ -8,6 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from random import SystemRandom
+from time import monotonic
 from typing import Any, TypeVar
 
 from .. import Condition, KeyValue, Operation, Put, RaftdError, TransactionResult
@@ -31,6 +32,8 @@ PART_SIZE = 512 * 1024
 """The bytes in one write. Half of what raftd allows unless told otherwise."""
 ATTEMPTS = 12
 """How often an operation begins before it gives way to others."""
+SLICE_SECONDS = 0.003
+"""How long a computation may block the event loop."""
 
 
 class Overtaken(Exception):
@@ -49,6 +52,18 @@ class Task(ABC):
 
     @abstractmethod
     async def arun(self, execute: Callable[[Steps[None]], Awaitable[None]]) -> None: ...
+
+
+class Pacer:
+    """Lets other tasks run during a long computation, which yields from `pause` after each unit of work."""
+
+    def __init__(self) -> None:
+        self._due = monotonic() + SLICE_SECONDS
+
+    def pause(self) -> Steps[None]:
+        if monotonic() >= self._due:
+            yield Wait(0)
+            self._due = monotonic() + SLICE_SECONDS
 
 
 def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]:

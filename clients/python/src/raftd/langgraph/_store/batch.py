@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from itertools import takewhile
+from itertools import islice, takewhile
 from math import inf
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
@@ -112,19 +112,21 @@ class Batch:
         """The most similar first. Without a score, the most recently updated first."""
         query = self._queries.get(search.query or "")
         listing = yield from self.reader.listing(namespace_prefix(search.namespace_prefix))
-        candidates = list(listing.items if self.now < listing.first_expiry else filter(self._is_visible, listing.items))
-        offset = search.offset
+        candidates = (each for each in listing.items if self._is_visible(each.header))
+        offset = max(search.offset, 0)
         if not (query or search.filter):
-            candidates = candidates[offset:]
+            candidates = islice(candidates, offset, None)
             offset = 0
-        needed = len(candidates) if query else offset + search.limit
+        needed = len(listing.items) if query else offset + search.limit
         found: list[tuple[float | None, StoredItem]] = []
-        while candidates and len(found) < needed:
+        while len(found) < needed:
             count = LARGEST_TRANSACTION if search.filter else min(LARGEST_TRANSACTION, needed - len(found))
-            for item in (yield from self.reader.read(listing, candidates[:count])):
-                if len(found) < needed and self._is_visible(item) and (yield from self._matches(item, search)):
+            if not (part := list(islice(candidates, count))):
+                break
+            items = yield from self.reader.read(part)
+            for item in (items[each.key] for each in part if each.key in items):
+                if len(found) < needed and self._is_visible(item.header) and (yield from self._matches(item, search)):
                     found.append(((yield from self._score(item, query)), item))
-            del candidates[:count]
         found.sort(key=lambda match: inf if match[0] is None else -match[0])
         page = found[offset : offset + search.limit]
         results = []
@@ -167,10 +169,10 @@ class Batch:
 
     def _visible(self, entry: KeyValue | None) -> StoredItem | None:
         item = StoredItem.read(entry) if entry else None
-        return item if item and self._is_visible(item) else None
+        return item if item and self._is_visible(item.header) else None
 
-    def _is_visible(self, item: StoredItem) -> bool:
-        return not (self.omits_expired and item.has_expired(self.now))
+    def _is_visible(self, header: Header) -> bool:
+        return not (self.omits_expired and header.has_expired(self.now))
 
     # Write
 
@@ -215,7 +217,7 @@ def sweep(part_size: int, now: float, closes: Closing = "none") -> Steps[int]:
     call: Call[Page[KeyValue]] | None = kv.page(ROOT, LARGEST_PAGE)
     while call:
         page: Page[KeyValue] = yield from answer_to(call)
-        expired = [item for item in map(StoredItem.read, page.items) if item.has_expired(now)]
+        expired = [item for item in map(StoredItem.read, page.items) if item.header.has_expired(now)]
         count += yield from _delete_unchanged(expired, part_size)
         yield from heaps.advance(page.items)
         call = page.next

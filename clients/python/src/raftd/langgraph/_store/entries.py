@@ -3,17 +3,56 @@
 import json
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
-from ... import Get, KeyValue
+from ... import Get, KeyValue, WrongAddress
 from ... import _keys as kv
-from ..._messages import Answer, Call, key_of, value_of
+from ..._attempts import RETRIED
+from ..._messages import Answer, Call, Request, key_of, query, value_of
 from ..._transactions import transaction
 from .._steps import Steps, answer_to, read
 
 MAX_SINGLE_READS = 4
+
+
+@dataclass
+class Changes:
+    entries: dict[str, KeyValue | None]
+    """The latest of each key. None is a deletion."""
+    cursor: str | None
+    """None if the node or a proxy has rejected the read."""
+    code: str = ""
+    """Of a node's rejection."""
+
+
+def read_changes(prefix: str, limit: int, cursor: str | None = None) -> Steps[Changes]:
+    """The writes after the cursor, including all that were acknowledged before the call. Without one, only a cursor."""
+    entries: dict[str, KeyValue | None] = {}
+
+    def is_rejection(response: Answer) -> bool:
+        return response.status >= 300 and not (response.status in RETRIED and response.error["code"])
+
+    def read_page(response: Answer) -> tuple[Changes, bool]:
+        if response.status >= 300:
+            return Changes({}, None, response.error["code"]), False
+        document = _document(response)
+        for each in document["changes"]:
+            key = key_of(each)
+            entries[key] = None if each.get("deleted") else _entry(key, each)
+        return Changes(entries, document["cursor"]), document["more"]
+
+    # A proxy may also serve a page of its own for unknown paths.
+    with suppress(WrongAddress):
+        while True:
+            path = "/v1/changes" + query(prefix=prefix, limit=limit, cursor=cursor)
+            request = Request(f"read the changes of {prefix}*", "GET", path)
+            changes, has_more = yield from answer_to(Call(request, read_page, accepts=is_rejection, has_fallback=True))
+            if not has_more:
+                return changes
+            cursor = changes.cursor
+    return Changes({}, None)
 
 
 def scan_pages(prefix: str, limit: int, take: Callable[[Answer], None]) -> Steps[None]:
@@ -38,15 +77,13 @@ def entries_of(page: Answer) -> list[KeyValue]:
     return [_entry(key_of(each), each) for each in _document(page)["entries"]]
 
 
-def read_entries(keys: Sequence[str], note: Callable[[int], None] = lambda _: None) -> Steps[list[KeyValue | None]]:
-    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB.
-    `note` gets its revision."""
+def read_entries(keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+    """Up to LARGEST_TRANSACTION keys. A transaction saves round trips, but needs disk space and returns only 4 MiB."""
 
     def read_results(response: Answer) -> list[KeyValue | None]:
         if response.status >= 400:
             return []
         document = _document(response)
-        note(document["revision"])
         return [each["get"] and _entry(key, each["get"]) for key, each in zip(keys, document["results"], strict=True)]
 
     entries: list[KeyValue | None] = []
@@ -94,7 +131,8 @@ def _decoder() -> Callable[[bytes], Any] | None:
 
         entry = having(value_base64=schema.bytes_schema())
         results = schema.list_schema(having(get=schema.nullable_schema(entry)))
-        decode = SchemaValidator(having(entries=schema.list_schema(entry), results=results)).validate_json
+        entries = schema.list_schema(entry)
+        decode = SchemaValidator(having(entries=entries, changes=entries, results=results)).validate_json
         # Old versions ignore the setting, or accept only the URL-safe alphabet.
         if decode(b'{"entries":[{"value_base64":"+/8="}]}') == {"entries": [{"value_base64": b"\xfb\xff"}]}:
             return decode

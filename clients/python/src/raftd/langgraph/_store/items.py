@@ -8,7 +8,7 @@ import json
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from itertools import accumulate, pairwise
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import quote, unquote
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
@@ -75,6 +75,20 @@ class Header:
     vector_sizes: list[int]
     """In bytes."""
 
+    def has_expired(self, now: float) -> bool:
+        return self.expiry is not None and self.expiry <= now
+
+
+class Listed(NamedTuple):
+    """An item without its body. These sort in the order of a search without a query."""
+
+    rank: tuple[float, int, int]
+    """Smaller for a more recent update. Ties have a fixed order, so that pages do not overlap: the items of one
+    batch as they were given, else the newest first. A TTL refresh changes the revision, but not the rank."""
+    key: str
+    revision: int
+    header: Header
+
 
 @dataclass(slots=True)
 class StoredItem:
@@ -109,13 +123,9 @@ class StoredItem:
         return [self.body[start:end] for start, end in pairwise(accumulate(self.header.vector_sizes, initial=0))]
 
     @property
-    def rank(self) -> tuple[float, int, int]:
-        """Smaller for a more recent update. Ties have a fixed order, so that pages do not overlap: the items of one
-        batch as they were given, else the newest first. A TTL refresh changes the revision, but not the rank."""
-        return -self.header.updated, self.header.position, -self.header.first_revision
-
-    def has_expired(self, now: float) -> bool:
-        return self.header.expiry is not None and self.header.expiry <= now
+    def listed(self) -> Listed:
+        header = self.header
+        return Listed((-header.updated, header.position, -header.first_revision), self.key, self.revision, header)
 
     def renewed(self, now: float) -> "StoredItem | None":
         """The item with its TTL and the margin ahead. None if it still has its whole TTL."""

@@ -31,7 +31,7 @@ class RaftdStore(BaseStore):
     updated first. So does a query without `index`, which logs a warning once.
 
     Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
-    their keys and what has changed. The store caches up to 128 MiB for that.
+    only what has changed. The store caches up to 128 MiB for that.
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every

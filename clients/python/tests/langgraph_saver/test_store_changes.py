@@ -1,0 +1,177 @@
+"""How a store keeps its copy of a namespace current, on real nodes."""
+
+import asyncio
+import subprocess
+from copy import deepcopy
+from pathlib import Path
+from uuid import uuid4
+
+import pytest
+from guide import REPOSITORY
+from langgraph.store.base import PutOp, SearchOp
+from raftd import AsyncClient, Client
+from raftd.langgraph import RaftdStore
+from servers import Response, forward, serving
+from testbed.support.backups import Raftctl
+
+from .store_model import INDEX, Model, random_operation
+
+READER = "raftd.langgraph._store.reader"
+
+
+@pytest.fixture
+def client(node):
+    with Client(node.url, timeout=50) as client:
+        yield client
+
+
+@pytest.fixture
+def folder(client):
+    namespace = (uuid4().hex,)
+    RaftdStore(client).batch(PutOp(namespace, str(number), {"n": number}) for number in range(30))
+    return namespace
+
+
+def record(client, monkeypatch):
+    """Returns a list that gets the route and the response of each request."""
+
+    def send_and_record(step):
+        exchanges.append((step.request.path.partition("?")[0], response := send(step)))
+        return response
+
+    send, exchanges = client._transport.send, []
+    monkeypatch.setattr(client._transport, "send", send_and_record)
+    return exchanges
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("first_release", [pytest.param(None, marks=pytest.mark.ci), "0.10"])
+def test_workers_agree_with_the_model_across_purges_and_restores(
+    first_release, new_cluster, programs, tmp_path, random, clock, monkeypatch
+):
+    """With a release, the node is upgraded half way."""
+
+    async def run(batches):
+        for _ in range(batches):
+            clock.minutes += 1
+            operations = [random_operation(random) for _ in range(random.randint(1, 4))]
+            store = random.choice(workers)
+            results = store.batch(operations) if random.random() < 0.5 else await store.abatch(operations)
+            model.check(operations, results, clock.minutes)
+            if random.random() < 0.03:
+                client.delete_prefix("langgraph/store/a/")
+                model.present = {place: put for place, put in model.present.items() if place[0][0] != "a"}
+        for store in workers:
+            searches = [SearchOp((), limit=100), SearchOp((), limit=100, query="tea")]
+            model.check(searches, store.batch(searches), clock.minutes)
+
+    async def disturb():
+        nonlocal model
+        await run(25)
+        raftctl("backup", backup := uuid4().hex)
+        saved = deepcopy(model)
+        await run(25)
+        client.put("unseen", "by the workers")
+        client.delete("unseen")
+        client.purge()
+        await run(25)
+        raftctl.restore(node, backup)
+        cluster.wait_upgraded()
+        model = saved
+        await run(25)
+
+    async def scenario():
+        async with AsyncClient(node.url, timeout=50) as other:
+            workers.extend(RaftdStore(each, index=INDEX) for each in (client, client, other))
+            await disturb()
+            if first_release:
+                cluster.restart(node, programs.raftd)
+                raftctl.binary = programs.raftctl
+                await disturb()
+
+    monkeypatch.setattr(f"{READER}.SCAN_PAGE", 3)
+    monkeypatch.setattr(f"{READER}.LARGEST_PAGE", 3)
+    monkeypatch.setattr(f"{READER}.RETRY_SECONDS", 0)
+    cluster = new_cluster("--peers", "", count=1)
+    [node] = cluster.nodes
+    raftctl = Raftctl(programs, tmp_path)
+    raftctl.connect(node)
+    if first_release:
+        built = subprocess.check_output([REPOSITORY / "scripts/build-release", first_release], text=True)
+        raftctl.binary = Path(built.strip()) / "raftctl"
+        node.arguments[0] = str(raftctl.binary.with_name("raftd"))
+    cluster.start(timeout=60)
+    cluster.wait_upgraded()
+    model, workers = Model(), []
+    with Client(node.url, timeout=50) as client:
+        exchanges = record(client, monkeypatch)
+        asyncio.run(scenario())
+    responses = [each for route, each in exchanges if route == "/v1/changes" and hasattr(each, "status")]
+    outcomes = {each.error["code"] if each.status >= 400 else "" for each in responses}
+    assert outcomes >= {"", "below_floor", "other_cluster"} and ("not_found" in outcomes) == bool(first_release)
+
+
+def test_a_warm_search_is_one_small_request(client, folder, monkeypatch):
+    store, other = RaftdStore(client), RaftdStore(client)
+    store.search(folder)
+    exchanges = record(client, monkeypatch)
+    for number in range(3):
+        other.batch([PutOp(("other",), "a", {"text": "x" * 5000}), PutOp(folder, "0", {"n": -number})])
+        other.delete(folder, str(number + 1))
+        exchanges.clear()
+        assert [item.value["n"] for item in store.search(folder, limit=2)] == [-number, number + 2]
+        [(route, response)] = exchanges
+        assert route == "/v1/changes" and len(response.body) < 1000
+
+
+def test_a_write_between_the_pages_of_a_scan_is_seen_next_time(node, client, folder, monkeypatch):
+    def send_and_write(step):
+        if "start_after" in step.request.path:
+            RaftdStore(other).put(folder, "0", {"n": "new"})
+        return send(step)
+
+    monkeypatch.setattr(f"{READER}.SCAN_PAGE", 20)
+    send, store = client._transport.send, RaftdStore(client)
+    monkeypatch.setattr(client._transport, "send", send_and_write)
+    with Client(node.url, timeout=50) as other:
+        assert [store.search(folder)[0].value["n"] for _ in range(2)] == [0, "new"]
+
+
+def test_a_foreign_key_that_is_gone_does_not_fail_a_search(client, folder):
+    store = RaftdStore(client)
+    before = store.search(folder)
+    client.put(key := f"langgraph/store/{folder[0]}/foreign", "not an item")
+    client.delete(key)
+    assert store.search(folder) == before
+
+
+@pytest.mark.parametrize("status", [200, 302, 400, 401, 403, 404, 405, 501, 502])
+def test_a_proxy_that_rejects_the_read_is_asked_again_later(node, client, folder, status, monkeypatch):
+    def respond(request):
+        paths.append(request.path.partition("?")[0])
+        return Response(status) if is_blocked and paths[-1] == "/v1/changes" else forward(request, node.url)
+
+    def search():
+        RaftdStore(client).put(folder, key := uuid4().hex, {})
+        paths.clear()
+        assert store.search(folder)[0].key == key
+        return paths.count("/v1/changes"), paths.count("/v1/kv")
+
+    paths, is_blocked, now = [], True, 0
+    monkeypatch.setattr(f"{READER}.monotonic", lambda: now)
+    with serving(respond) as proxy, Client(proxy, timeout=50) as proxied:
+        store = RaftdStore(proxied)
+        assert [search(), search()] == [(1, 1), (0, 1)]
+        is_blocked, now = False, 60
+        assert [search(), search()] == [(1, 1), (1, 0)]
+        is_blocked = True
+        assert [search(), search()] == [(2, 1), (0, 1)]
+
+
+def test_a_proxy_that_rejects_the_read_is_not_a_wrong_address(node, folder, caplog):
+    def respond(request):
+        return Response(404) if request.path.startswith("/v1/changes") else forward(request, node.url)
+
+    with serving(respond) as first, serving(respond) as second, Client(first, second, timeout=50) as proxied:
+        assert len(RaftdStore(proxied).search(folder)) == 10
+    assert "wrong address" not in caplog.text
