@@ -23,6 +23,7 @@ FIXTURE_EDITS = {
     # Private names that have moved.
     "raftd._async.reply.ENDING_SECONDS": "raftd._async.replies.ENDING_SECONDS",
     "raftd.langgraph._reading": "raftd.langgraph._keyed.reading",
+    'reader.ITEMS_BYTES", ': 'reader.ITEMS_SHARE", 2**-28 * ',
     # The saver's fake transport has only keys. Like the real one, it must raise when a listing gets 404.
     "            self.bytes_read += len(answer.body)\n": """\
             self.bytes_read += len(answer.body)

@@ -8,6 +8,7 @@ import pytest
 from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
+from raftd.langgraph._store.reader import CACHE_SIZE
 
 from .memory import MemoryClient
 from .store_model import INDEX, Model, random_operation
@@ -76,7 +77,7 @@ def test_pages_of_a_query_have_each_item_once():
 @pytest.mark.ci
 @pytest.mark.parametrize("cache_bytes", [20_000, 10_000_000])
 def test_pages_download_an_item_at_most_twice_and_show_each_change(cache_bytes, monkeypatch, clock):
-    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_BYTES", cache_bytes)
+    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_SHARE", cache_bytes / CACHE_SIZE)
     client = MemoryClient(page_size=70)
     store, other = RaftdStore(client), RaftdStore(client)
     other.batch(PutOp(NOTES, str(number), {"text": "x" * 5000}) for number in range(200))

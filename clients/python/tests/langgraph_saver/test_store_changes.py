@@ -91,6 +91,7 @@ def test_workers_agree_with_the_model_across_purges_and_restores(
 
     monkeypatch.setattr(f"{READER}.SCAN_PAGE", 3)
     monkeypatch.setattr(f"{READER}.LARGEST_PAGE", 3)
+    monkeypatch.setattr("raftd.langgraph._store.matrix.BLOCK_ROWS", 3)
     monkeypatch.setattr(f"{READER}.RETRY_SECONDS", 0)
     cluster = new_cluster("--peers", "", count=1)
     [node] = cluster.nodes

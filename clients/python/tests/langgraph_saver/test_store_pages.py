@@ -9,6 +9,7 @@ from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 from raftd.langgraph._store import entries
+from raftd.langgraph._store.reader import CACHE_SIZE
 from servers import Response, forward, serving
 
 COUNT, PAGE = 400, 20
@@ -23,7 +24,7 @@ def client(node):
 @pytest.fixture
 def folder(client, monkeypatch):
     """Its items exceed the cache."""
-    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_BYTES", 5000)
+    monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_SHARE", 5000 / CACHE_SIZE)
     namespace = (uuid4().hex,)
     RaftdStore(client).batch(PutOp(namespace, str(number), {"n": number}) for number in range(COUNT))
     return namespace

@@ -1,10 +1,11 @@
 """The operations of a store, as steps."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from itertools import islice, takewhile
+from heapq import merge
+from itertools import chain, islice, repeat, takewhile
 from math import inf
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
@@ -19,6 +20,7 @@ from .._steps import (
     LARGEST_PAGE,
     LARGEST_TRANSACTION,
     Change,
+    Pacer,
     Steps,
     answer_to,
     attempt,
@@ -36,14 +38,19 @@ from .items import (
     SMALL_ITEM_BYTES,
     TTL_MARGIN,
     Header,
+    Listed,
     Namespace,
     StoredItem,
     item_key,
     namespace_prefix,
     place_of,
 )
+from .listing import Listing
+from .matrix import FLOAT_BYTES, Query, Scored
 from .reader import Reader
 from .writer import Writer
+
+Candidate = tuple[float | None, Listed]
 
 
 @dataclass
@@ -110,42 +117,72 @@ class Batch:
 
     def _search(self, search: SearchOp) -> Steps[list[SearchItem]]:
         """The most similar first. Without a score, the most recently updated first."""
-        query = self._queries.get(search.query or "")
-        listing = yield from self.reader.listing(namespace_prefix(search.namespace_prefix))
-        candidates = (each for each in listing.items if self._is_visible(each.header))
+        vector = self._queries.get(search.query or "")
+        query = Query(vector) if vector else None
+        prefix = namespace_prefix(search.namespace_prefix)
+        listing = yield from self.reader.listing(prefix, query.dimensions if query else None)
+        candidates: Iterator[Candidate] = zip(repeat(None), listing.items)
+        if query:
+            candidates = yield from self._ranked(listing, search, query)
+        if self.now >= listing.first_expiry:
+            candidates = (each for each in candidates if self._is_visible(each[1].header))
         offset = max(search.offset, 0)
-        if not (query or search.filter):
+        if not search.filter:
             candidates = islice(candidates, offset, None)
             offset = 0
-        needed = len(listing.items) if query else offset + search.limit
-        found: list[tuple[float | None, StoredItem]] = []
-        while len(found) < needed:
-            count = LARGEST_TRANSACTION if search.filter else min(LARGEST_TRANSACTION, needed - len(found))
-            if not (part := list(islice(candidates, count))):
-                break
-            items = yield from self.reader.read(part)
-            for item in (items[each.key] for each in part if each.key in items):
-                if len(found) < needed and self._is_visible(item.header) and (yield from self._matches(item, search)):
-                    found.append(((yield from self._score(item, query)), item))
-        found.sort(key=lambda match: inf if match[0] is None else -match[0])
-        page = found[offset : offset + search.limit]
+        page = (yield from self._first_matches(candidates, offset + search.limit, search, query))[offset:]
         results = []
+        pacer = Pacer()
         for score, item in page:
             whole = yield from self.reader.whole(item)
             results.append(SearchItem(**whole.fields(self.serde), score=score))
+            yield from pacer.pause()
         if search.refresh_ttl:
             yield from self._renew(item for _, item in page)
         return results
 
+    def _ranked(self, listing: Listing, search: SearchOp, query: Query) -> Steps[Iterator[Candidate]]:
+        assert listing.matrix
+        others = (each for each in listing.outside_matrix.values() if self._is_visible(each.header))
+        matches = yield from self._first_matches(zip(repeat(None), others), len(listing.items), search, query)
+        scored = sorted(((score, item.listed) for score, item in matches if score is not None), key=_order)
+        unscored = ((None, each) for each in listing.items if not each.header.vector_sizes)
+        return chain(merge((yield from listing.matrix.ranked(query)), scored, key=_order), unscored)
+
+    def _first_matches(
+        self, candidates: Iterator[Candidate], needed: int, search: SearchOp, query: Query | None
+    ) -> Steps[list[tuple[float | None, StoredItem]]]:
+        """Scores those that have no score yet, or that have changed since they were listed."""
+        found: list[tuple[float | None, StoredItem]] = []
+        pacer = Pacer()
+        while len(found) < needed:
+            count = LARGEST_TRANSACTION if search.filter else min(LARGEST_TRANSACTION, needed - len(found))
+            if not (part := list(islice(candidates, count))):
+                break
+            items = yield from self.reader.read([listed for _, listed in part])
+            for score, listed in part:
+                item = items.get(listed.key) if len(found) < needed else None
+                if item and self._is_visible(item.header) and (yield from self._matches(item, search)):
+                    if query and (score is None or item.revision != listed.revision):
+                        score = yield from self._score(item, query)
+                    found.append((score, item))
+                yield from pacer.pause()
+        return sorted(found, key=lambda match: inf if match[0] is None else -match[0])
+
     def _matches(self, item: StoredItem, search: SearchOp) -> Steps[bool]:
         return not search.filter or has_fields((yield from self.reader.whole(item)).value(self.serde), search.filter)
 
-    def _score(self, item: StoredItem, query: list[float] | None) -> Steps[float | None]:
-        if not query:
+    def _score(self, item: StoredItem, query: Query) -> Steps[float | None]:
+        """The greatest cosine of the query and the item's vectors. Raises ValueError if their dimensions differ."""
+        if not item.header.vector_sizes:
             return None
-        if len(item.body) < item.vectors_size:
-            item = yield from self.reader.whole(item)
-        return vectors.similarity(query, item.vectors, item.key)
+        if set(item.header.vector_sizes) != {FLOAT_BYTES * query.dimensions}:
+            raise ValueError(
+                f"{item.key} was not embedded with {query.dimensions} dimensions: put it again with this embedding"
+            )
+        rows = item.vectors or (yield from self.reader.whole(item)).vectors
+        assert rows, f"{item.key} was stripped, but is not in the matrix"
+        return float(max(query.scores(rows)))
 
     def _namespaces(self, listing: ListNamespacesOp) -> Steps[list[Namespace]]:
         """Reads the keys, and of each namespace items until one has not expired, the last written first."""
@@ -202,7 +239,13 @@ class Batch:
 
     def _renew(self, items: Iterable[StoredItem]) -> Steps[None]:
         """Whoever has changed an item meanwhile has renewed it, or deleted it."""
-        renewed = filter(None, (item.renewed(self.now) for item in items))
+        due = [item for item in items if item.renewed(self.now)]
+        complete = [item for item in due if not item.is_stripped]
+        keys = [item.key for item in due if item.is_stripped]
+        for start in range(0, len(keys), LARGEST_TRANSACTION):
+            entries = yield from self.reader.entries(keys[start : start + LARGEST_TRANSACTION])
+            complete += map(StoredItem.read, filter(None, entries))
+        renewed = filter(None, (item.renewed(self.now) for item in complete))
         changes = [Change([Put(item.key, bytes(item))], [RevisionIs(item.key, item.revision)]) for item in renewed]
         if changes:
             others = f" and {len(changes) - 1} more" if len(changes) > 1 else ""
@@ -234,6 +277,10 @@ def _delete_unchanged(items: Sequence[StoredItem], part_size: int) -> Steps[int]
             unchanged = RevisionIs(item.key, item.revision)
             count += yield from FILES.commit([unchanged], [Delete(item.key)], removed=[item.file])
     return count
+
+
+def _order(scored: Scored) -> Scored:
+    return -scored[0], scored[1]
 
 
 def _changing() -> Conflict:

@@ -7,7 +7,6 @@ exceeds the value limit, the item is a file, whose heap has the rest of the valu
 import json
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from itertools import accumulate, pairwise
 from typing import Any, NamedTuple
 from urllib.parse import quote, unquote
 
@@ -100,6 +99,8 @@ class StoredItem:
     """The vectors and the serialized value. Of a file, only the vectors or nothing."""
     revision: int = 0
     file: File | None = None
+    is_stripped: bool = False
+    """True if the vectors were removed from the body, to cache it."""
 
     @classmethod
     def read(cls, entry: KeyValue) -> "StoredItem":
@@ -110,6 +111,7 @@ class StoredItem:
         return cls(entry.key, Header(**line), rest, entry.revision, file)
 
     def __bytes__(self) -> bytes:
+        assert not self.is_stripped, f"{self.key} would lose its vectors"
         members = vars(self.header)
         line = self.file.record(members) if self.file else json.dumps(members, separators=(",", ":")).encode()
         return b"".join([line, b"\n", self.body])
@@ -119,13 +121,20 @@ class StoredItem:
         return sum(self.header.vector_sizes)
 
     @property
-    def vectors(self) -> list[bytes]:
-        return [self.body[start:end] for start, end in pairwise(accumulate(self.header.vector_sizes, initial=0))]
+    def vectors(self) -> bytes | None:
+        """None unless the body has them."""
+        size = self.vectors_size
+        return None if self.is_stripped or len(self.body) < size else self.body[:size]
 
     @property
     def listed(self) -> Listed:
         header = self.header
         return Listed((-header.updated, header.position, -header.first_revision), self.key, self.revision, header)
+
+    def stripped(self) -> "StoredItem":
+        if not 0 < (size := self.vectors_size) <= len(self.body):
+            return self
+        return StoredItem(self.key, self.header, self.body[size:], self.revision, self.file, is_stripped=True)
 
     def renewed(self, now: float) -> "StoredItem | None":
         """The item with its TTL and the margin ahead. None if it still has its whole TTL."""
@@ -144,7 +153,7 @@ class StoredItem:
 
     def value(self, serde: SerializerProtocol) -> Any:
         assert self.file is None, f"the heap of {self.key} was not loaded"
-        return serde.loads_typed((self.header.format, self.body[self.vectors_size :]))
+        return serde.loads_typed((self.header.format, self.body[0 if self.is_stripped else self.vectors_size :]))
 
     def fields(self, serde: SerializerProtocol) -> dict[str, Any]:
         """The arguments of LangGraph's Item."""

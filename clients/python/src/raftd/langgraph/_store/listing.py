@@ -1,15 +1,19 @@
 """A client's copy of the items under a prefix, without their values."""
 
 from bisect import bisect_left, insort
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
+from math import inf
 
 from .._steps import Pacer, Steps
 from .items import Listed
+from .matrix import FLOAT_BYTES, Matrix, Row
 
 HEADER_BYTES = 800
-"""The approximate memory of a listed item, without its key and vector sizes."""
+"""The approximate memory of a listed item, without its key and vectors."""
 
-Updates = dict[str, Listed | None]
+Update = tuple[Listed, bytes | None]
+"""An item with its vectors, if they are needed and its key has them."""
+Updates = dict[str, Update | None]
 """By key. None deletes."""
 
 
@@ -17,33 +21,55 @@ Updates = dict[str, Listed | None]
 class Listing:
     """It is never modified, so concurrent searches need no lock, and a cancelled one leaves nothing half done."""
 
+    matrix: Matrix | None
+    """None until a search of the prefix has a query."""
     items: list[Listed] = field(default_factory=list)
     """Most recently updated first."""
     by_key: dict[str, Listed] = field(default_factory=dict)
-    size: int = 0
-    """Its approximate memory, in bytes."""
+    outside_matrix: dict[str, Listed] = field(default_factory=dict)
+    """The items whose vectors are in a heap, or have other dimensions."""
+    items_size: int = 0
+    first_expiry: float = inf
+    """No item expires earlier."""
     cursor: str | None = None
     """The listing has every write up to it. None if the server or a proxy has rejected the read of changes."""
     retry_at: float = 0.0
     """When to request a cursor again, by the monotonic clock."""
+
+    @property
+    def size(self) -> int:
+        """Its approximate memory, in bytes."""
+        return self.items_size + (self.matrix.size if self.matrix else 0)
 
     def updated(self, updates: Updates) -> Steps["Listing"]:
         if not updates:
             return self
         items = self.items.copy()
         by_key = self.by_key.copy()
-        size = self.size
+        outside = self.outside_matrix.copy()
+        size = self.items_size
+        expiry = self.first_expiry
+        rows: list[Row] = []
+        width = FLOAT_BYTES * self.matrix.dimensions if self.matrix else 0
         pacer = Pacer()
-        for key, new in updates.items():
+        for key, update in updates.items():
             if old := by_key.pop(key, None):
                 del items[bisect_left(items, old)]
+                outside.pop(key, None)
                 size -= _size(old)
-            if new:
+            if update:
+                new, vectors = update
                 by_key[key] = new
                 insort(items, new)
                 size += _size(new)
+                expiry = min(expiry, new.header.expiry or inf)
+                if vectors and set(new.header.vector_sizes) == {width}:
+                    rows += [(new, vectors[start : start + width]) for start in range(0, len(vectors), width)]
+                elif self.matrix and new.header.vector_sizes:
+                    outside[key] = new
             yield from pacer.pause()
-        return replace(self, items=items, by_key=by_key, size=size)
+        matrix = (yield from self.matrix.updated(set(updates), rows)) if self.matrix else None
+        return Listing(matrix, items, by_key, outside, size, expiry, self.cursor, self.retry_at)
 
 
 def _size(item: Listed) -> int:

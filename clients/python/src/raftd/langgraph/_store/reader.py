@@ -1,8 +1,10 @@
 """Reads items through bounded caches. Each search validates them, so it never uses a stale item."""
 
+import logging
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from math import ceil, inf
 from operator import attrgetter
 from time import monotonic
 
@@ -14,11 +16,14 @@ from ..._messages import Answer
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, read, read_pages
 from .entries import entries_of, read_changes, read_entries, read_singly, scan_pages
 from .items import Listed, StoredItem
-from .listing import Listing, Updates
+from .listing import Listing, Update, Updates
+from .matrix import Matrix
 
-LISTINGS_BYTES = 48 * 1024 * 1024
-ITEMS_BYTES = 48 * 1024 * 1024
-FILES_BYTES = 32 * 1024 * 1024
+CACHE_SIZE = 256 * 1024 * 1024
+LISTINGS_SHARE = 1 / 2
+"""Of the cache, with their vectors."""
+ITEMS_SHARE = 3 / 8
+FILES_SHARE = 1 / 8
 SCAN_PAGE = 250
 """With larger pages, the node and the client work in parallel for less of the time."""
 RETRY_SECONDS = 60.0
@@ -28,30 +33,43 @@ RETRY_SECONDS = 60.0
 class Reader:
     """Listings and files are cached for each token. An item is used only if the token's listing has it."""
 
-    def __init__(self, access: Access) -> None:
+    def __init__(self, access: Access, cache_size: int) -> None:
+        if not cache_size > 0:
+            raise ValueError(f"cache_size must be a positive number of bytes, not {cache_size}")
         self._access = access
         self._has_transactions = True
         """False behind a proxy that passes only the reads of keys."""
-        self._listings: Cache[Listing] = Cache(LISTINGS_BYTES)
-        self._items: Cache[StoredItem] = Cache(ITEMS_BYTES)
-        self._files: Cache[bytes] = Cache(FILES_BYTES)
+        self._listings: Cache[Listing] = Cache(ceil(cache_size * LISTINGS_SHARE))
+        self._items: Cache[StoredItem] = Cache(ceil(cache_size * ITEMS_SHARE))
+        self._files: Cache[bytes] = Cache(ceil(cache_size * FILES_SHARE))
+        self._warning_size = cache_size * LISTINGS_SHARE
 
-    def listing(self, prefix: str) -> Steps[Listing]:
-        """Includes every write that was acknowledged before the call."""
+    def listing(self, prefix: str, dimensions: int | None) -> Steps[Listing]:
+        """Includes every write that was acknowledged before the call. With `dimensions`, it has a matrix."""
         token = self._access.fingerprint
         known = self._listings.get((token, prefix))
-        listing = yield from self._current(prefix, known)
+        if known and known.matrix:
+            dimensions = dimensions or known.matrix.dimensions
+        if known and dimensions != (known.matrix and known.matrix.dimensions):
+            known = None
+        listing = yield from self._current(prefix, known, Matrix(dimensions) if dimensions else None)
+        size = listing.size
         if token == self._access.fingerprint:
-            self._listings.put((token, prefix), listing, listing.size)
+            self._listings.put((token, prefix), listing, size)
+        if size > self._warning_size:
+            self._warning_size = inf
+            problem = "each search of %s downloads all its items: give RaftdStore a cache_size above %d"
+            logging.getLogger("raftd.langgraph").warning(problem, prefix, size / LISTINGS_SHARE)
         return listing
 
     def read(self, listed: Sequence[Listed]) -> Steps[dict[str, StoredItem]]:
-        """Up to LARGEST_TRANSACTION items with their bodies, as listed or newer. It may omit deleted ones."""
+        """Up to LARGEST_TRANSACTION items with their bodies, as listed or newer. It may omit deleted ones.
+        One that is as listed may be stripped."""
         found = {}
         for each in listed:
             if (cached := self._items.get(each.key)) and cached.listed == each:
                 found[each.key] = cached
-        entries = yield from self._entries([each.key for each in listed if each.key not in found])
+        entries = yield from self.entries([each.key for each in listed if each.key not in found])
         return found | {entry.key: self._cached(entry) for entry in entries if entry}
 
     def whole(self, item: StoredItem) -> Steps[StoredItem]:
@@ -65,11 +83,20 @@ class Reader:
         self._files.put(key, rest, len(rest))
         return replace(item, body=item.body + rest, file=None)
 
-    def _current(self, prefix: str, known: Listing | None) -> Steps[Listing]:
+    def entries(self, keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+        """Up to LARGEST_TRANSACTION keys, from the cluster."""
+        if self._has_transactions:
+            with suppress(WrongAddress):
+                return (yield from read_entries(keys))
+        entries = yield from read_singly(keys)
+        self._has_transactions = False
+        return entries
+
+    def _current(self, prefix: str, known: Listing | None, empty: Matrix | None) -> Steps[Listing]:
         if known and known.cursor:
             changes = yield from read_changes(prefix, SCAN_PAGE, known.cursor)
             if changes.cursor:
-                updates = yield from self._parsed(changes.entries)
+                updates = yield from self._parsed(known, changes.entries)
                 return (yield from replace(known, cursor=changes.cursor).updated(updates))
             if changes.code in ("other_cluster", "never_reached"):
                 known = None
@@ -80,16 +107,16 @@ class Reader:
             cursor = (yield from read_changes(prefix, SCAN_PAGE)).cursor
             retry_at = 0.0 if cursor else monotonic() + RETRY_SECONDS
         listing = (yield from self._relisted(prefix, known)) if known else None
-        return replace(listing or (yield from self._scan(prefix)), cursor=cursor, retry_at=retry_at)
+        return replace(listing or (yield from self._scan(prefix, Listing(empty))), cursor=cursor, retry_at=retry_at)
 
-    def _scan(self, prefix: str) -> Steps[Listing]:
+    def _scan(self, prefix: str, empty: Listing) -> Steps[Listing]:
         updates: Updates = {}
 
         def take(response: Answer) -> None:
-            updates.update((entry.key, self._cached(entry).listed) for entry in entries_of(response))
+            updates.update((entry.key, self._update(empty, entry)) for entry in entries_of(response))
 
         yield from scan_pages(prefix, SCAN_PAGE, take)
-        return (yield from Listing().updated(updates))
+        return (yield from empty.updated(updates))
 
     def _relisted(self, prefix: str, known: Listing) -> Steps[Listing | None]:
         """Lists the keys, and downloads those that differ. None if a scan is cheaper, or the cluster is another one."""
@@ -101,29 +128,28 @@ class Reader:
         changed = sorted(revisions.keys() - kept.keys())
         for start in range(0, len(changed), LARGEST_TRANSACTION):
             keys = changed[start : start + LARGEST_TRANSACTION]
-            updates |= yield from self._parsed(dict(zip(keys, (yield from self._entries(keys)), strict=True)))
+            entries = yield from self.entries(keys)
+            updates |= yield from self._parsed(known, dict(zip(keys, entries, strict=True)))
         return (yield from known.updated(updates))
 
-    def _parsed(self, entries: Mapping[str, KeyValue | None]) -> Steps[Updates]:
+    def _parsed(self, listing: Listing, entries: Mapping[str, KeyValue | None]) -> Steps[Updates]:
         updates: Updates = {}
         pacer = Pacer()
         for key, entry in entries.items():
-            self._items.put(key, None)
-            updates[key] = self._cached(entry).listed if entry else None
+            updates[key] = self._update(listing, entry) if entry else None
+            if entry is None:
+                self._items.put(key, None)
             yield from pacer.pause()
         return updates
 
-    def _entries(self, keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
-        if self._has_transactions:
-            with suppress(WrongAddress):
-                return (yield from read_entries(keys))
-        entries = yield from read_singly(keys)
-        self._has_transactions = False
-        return entries
+    def _update(self, listing: Listing, entry: KeyValue) -> Update:
+        item = self._cached(entry)
+        return item.listed, item.vectors if listing.matrix else None
 
     def _cached(self, entry: KeyValue) -> StoredItem:
         item = StoredItem.read(entry)
-        self._items.put(item.key, item, len(entry.key) + len(entry.value))
+        stripped = item.stripped()
+        self._items.put(item.key, stripped, len(entry.key) + len(entry.value) - len(item.body) + len(stripped.body))
         return item
 
 

@@ -20,7 +20,8 @@ from .._steps import PART_SIZE, Steps
 from .._sweeper import Sweeper, seconds
 from .batch import Batch, sweep
 from .items import FILES
-from .reader import Reader
+from .matrix import load_numpy
+from .reader import CACHE_SIZE, Reader
 from .writer import Writer
 
 
@@ -31,7 +32,8 @@ class RaftdStore(BaseStore):
     updated first. So does a query without `index`, which logs a warning once.
 
     Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
-    only what has changed. The store caches up to 128 MiB for that.
+    only what has changed. The store caches about `cache_size` bytes for that, 256 MiB by default. Half of it holds the
+    listings: 1 KB for each item, and 4 bytes for each dimension of a vector. Without NumPy, a query is much slower.
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
@@ -54,9 +56,13 @@ class RaftdStore(BaseStore):
         ttl: TTLConfig | None = None,
         serde: SerializerProtocol | None = None,
         part_size: int = PART_SIZE,
+        cache_size: int = CACHE_SIZE,
     ):
         self.index_config = index
         self.embeddings = ensure_embeddings(index.get("embed")) if index else None
+        if index:
+            # In the first query, this import would block the event loop.
+            load_numpy()
         self.ttl_config = ttl
         ttl = ttl or {}
         seconds("default_ttl", ttl.get("default_ttl"))
@@ -65,7 +71,7 @@ class RaftdStore(BaseStore):
         self._refreshes_on_read = ttl.get("refresh_on_read", True)
         self._serde = serde or JsonPlusSerializer()
         self._runner = Runner(client)
-        self._reader = Reader(self._runner.cluster.access)
+        self._reader = Reader(self._runner.cluster.access, cache_size)
         self._writer = Writer(part_size)
         self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
 

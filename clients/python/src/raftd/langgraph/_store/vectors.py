@@ -1,9 +1,8 @@
-"""Which texts are embedded, and how vectors are kept and compared: of length 1, as little-endian 32-bit floats."""
+"""Which texts are embedded, and how vectors are stored: of length 1, as little-endian 32-bit floats."""
 
 import struct
 from collections.abc import Sequence
 from math import hypot, isfinite
-from operator import mul
 
 from langgraph.store.base import IndexConfig, PutOp, get_text_at_path
 
@@ -29,10 +28,3 @@ def unit(vector: Sequence[float], dimensions: int | None) -> list[float]:
 
 def packed(vector: Sequence[float]) -> bytes:
     return struct.pack(f"<{len(vector)}f", *vector)
-
-
-def similarity(query: Sequence[float], vectors: Sequence[bytes], key: str) -> float | None:
-    """The greatest cosine of the query and an item's vectors. Raises ValueError if their dimensions differ."""
-    if any(len(vector) != 4 * len(query) for vector in vectors):
-        raise ValueError(f"{key} was not embedded with {len(query)} dimensions: put it again with this embedding")
-    return max((sum(map(mul, query, struct.unpack(f"<{len(query)}f", each))) for each in vectors), default=None)
