@@ -125,6 +125,20 @@ def test_a_warm_search_is_one_small_request(client, folder, monkeypatch):
         assert route == "/v1/changes" and len(response.body) < 1000
 
 
+def test_a_search_does_not_download_every_version_of_a_busy_item(client, folder, monkeypatch):
+    monkeypatch.setattr(f"{READER}.SCAN_PAGE", 5)
+    monkeypatch.setattr("raftd.langgraph._store.entries.MAX_SUPERSEDED_BYTES", 20_000)
+    store = RaftdStore(client)
+    store.search(folder)
+    for number in range(30):
+        store.put(folder, "0", {"n": number, "text": "x" * 10_000})
+    exchanges = record(client, monkeypatch)
+    assert store.search(folder)[0].value["n"] == 29
+    assert sum(len(response.body) for _, response in exchanges) < 100_000
+    exchanges.clear()
+    assert store.search(folder) and len(exchanges) == 1
+
+
 def test_a_write_between_the_pages_of_a_scan_is_seen_next_time(node, client, folder, monkeypatch):
     def send_and_write(step):
         if "start_after" in step.request.path:

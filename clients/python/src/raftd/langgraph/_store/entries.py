@@ -15,6 +15,8 @@ from ..._transactions import transaction
 from .._steps import Steps, answer_to, read
 
 MAX_SINGLE_READS = 4
+MAX_SUPERSEDED_BYTES = 2 * 1024 * 1024
+"""If the changes have more bytes of values that later ones replace, it is cheaper to list the keys."""
 
 
 @dataclass
@@ -22,7 +24,7 @@ class Changes:
     entries: dict[str, KeyValue | None]
     """The latest of each key. None is a deletion."""
     cursor: str | None
-    """None if the node or a proxy has rejected the read."""
+    """None if the node or a proxy has rejected the read, or if it was abandoned."""
     code: str = ""
     """Of a node's rejection."""
 
@@ -30,22 +32,25 @@ class Changes:
 def read_changes(prefix: str, limit: int, cursor: str | None = None) -> Steps[Changes]:
     """The writes after the cursor, including all that were acknowledged before the call. Without one, only a cursor."""
     entries: dict[str, KeyValue | None] = {}
+    superseded = 0
 
     def is_rejection(response: Answer) -> bool:
         return response.status >= 300 and not (response.status in RETRIED and response.error["code"])
 
     def read_page(response: Answer) -> tuple[Changes, bool]:
+        nonlocal superseded
         if response.status >= 300:
             return Changes({}, None, response.error["code"]), False
         document = _document(response)
         for each in document["changes"]:
             key = key_of(each)
+            superseded += len(old.value) if (old := entries.get(key)) else 0
             entries[key] = None if each.get("deleted") else _entry(key, each)
         return Changes(entries, document["cursor"]), document["more"]
 
     # A proxy may also serve a page of its own for unknown paths.
     with suppress(WrongAddress):
-        while True:
+        while superseded <= MAX_SUPERSEDED_BYTES:
             path = "/v1/changes" + query(prefix=prefix, limit=limit, cursor=cursor)
             request = Request(f"read the changes of {prefix}*", "GET", path)
             changes, has_more = yield from answer_to(Call(request, read_page, accepts=is_rejection, has_fallback=True))
