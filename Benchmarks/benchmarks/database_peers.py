@@ -1,7 +1,11 @@
 """Current releases of PostgreSQL and Redis, from conda-forge. Those of Debian 12 are several years old."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
+from raftd import Client
 from testbed.programs import REPOSITORY
 from testbed.support.conda import require_conda
 
@@ -10,11 +14,29 @@ def postgres_programs() -> Path:
     return _installed("postgresql", "initdb", "postgresql>=18").parent
 
 
+def pgvector_programs() -> Path:
+    return _installed("pgvector", "initdb", "postgresql>=18", "pgvector").parent
+
+
 def redis_server() -> Path:
     return _installed("redis", "redis-server", "redis-server>=8")
 
 
-def _installed(name: str, program: str, package: str) -> Path:
+@contextmanager
+def store_at(url: str, index: Any = None) -> Iterator[Any]:
+    """LangGraph's store on PostgreSQL or on raftd."""
+    from langgraph.store.postgres import PostgresStore
+    from raftd.langgraph import RaftdStore
+
+    if url.startswith("postgresql:"):
+        with PostgresStore.from_conn_string(url, index=index) as store:
+            yield store
+    else:
+        with Client(url, timeout=50) as client:
+            yield RaftdStore(client, index=index)
+
+
+def _installed(name: str, program: str, *packages: str) -> Path:
     binary = REPOSITORY / ".build" / name / "bin" / program
-    require_conda(name, [binary], [package])
+    require_conda(name, [binary], packages)
     return binary

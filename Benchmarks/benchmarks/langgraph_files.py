@@ -8,8 +8,6 @@ measured time. PostgreSQL is installed with micromamba.
 
 import time
 from collections import defaultdict
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from random import Random
 from statistics import median
@@ -17,7 +15,6 @@ from tempfile import TemporaryDirectory
 from types import SimpleNamespace
 from typing import Any
 
-from raftd import Client
 from testbed.cluster import Cluster
 from testbed.databases import postgres
 from testbed.figures import markdown_head, markdown_row
@@ -28,6 +25,7 @@ from testbed.running import Arguments, run
 from testbed.timings import STEADY_FLAGS
 
 from benchmarks import database_peers
+from benchmarks.database_peers import store_at
 from benchmarks.peers.report import version
 from benchmarks.rounds import interleave
 
@@ -71,20 +69,6 @@ def main() -> int:
     return 0
 
 
-@contextmanager
-def store_at(url: str) -> Iterator[Any]:
-    from langgraph.store.postgres import PostgresStore
-    from raftd.langgraph import RaftdStore
-
-    if url.startswith("postgresql:"):
-        with PostgresStore.from_conn_string(url) as store:
-            store.setup()
-            yield store
-    else:
-        with Client(url, timeout=50) as client:
-            yield RaftdStore(client)
-
-
 def backend(store: Any) -> Any:
     from deepagents.backends import StoreBackend
 
@@ -99,6 +83,7 @@ def fill(url: str, count: int) -> None:
     puts = (PutOp(NAMESPACE, f"/{n}.md", dict(create_file_data(random.randbytes(2500).hex()))) for n in range(count))
     with store_at(url) as store:
         if url.startswith("postgresql:"):
+            store.setup()
             # One at a time, since its pages overlap among items with the same timestamp.
             store.conn.execute("SET synchronous_commit = off")
             for put in puts:

@@ -18,6 +18,7 @@ def case(command, last_line, *packages):
     [
         case("archive --mb 600 --seconds 3", "longest turn"),
         case("etcd-api --rounds 1 --seconds 1 --out out.json", "events a second", "etcd-server", "nghttp2-client"),
+        case("langgraph-memory --memories 100 --dimensions 384 --queries 3 --rounds 1", "KB"),
         case("latency --runs 1", "the median put takes"),
         case("learner-pause --pairs 1 --seconds 1", "times that of running"),
         case("leases --leases 300 --every 4 --seconds 4", "renewing takes"),
