@@ -147,7 +147,8 @@ class Batch:
         matches = yield from self._first_matches(zip(repeat(None), others), len(listing.items), search, query)
         scored = sorted(((score, item.listed) for score, item in matches if score is not None), key=_order)
         unscored = ((None, each) for each in listing.items if not each.header.vector_sizes)
-        return chain(merge((yield from listing.matrix.ranked(query)), scored, key=_order), unscored)
+        merged = merge((yield from listing.matrix.ranked(query)), scored, key=_order)
+        return chain(merged, unscored)
 
     def _first_matches(
         self, candidates: Iterator[Candidate], needed: int, search: SearchOp, query: Query | None
