@@ -112,11 +112,15 @@ export class Queue {
 
   /**
    * The jobs that were set aside and whose id has this prefix.
-   * @param {CallOptions} [options]
+   * @param {CallOptions} [options] @returns {AsyncGenerator<FailedJob, void>}
    */
-  async *failed(prefix = "", options) {
+  failed(prefix = "", options) {
     check("prefix", prefix, STRING);
-    options = checkOptions("Queue.failed", options);
+    return this.#failed(prefix, checkOptions("Queue.failed", options));
+  }
+
+  /** @param {string} prefix @param {CallOptions} options */
+  async *#failed(prefix, options) {
     for await (const entry of this.#client.list(this.#layout.failed + prefix, options)) {
       const id = entry.key.slice(this.#layout.failed.length);
       const record = await this.#client.get(this.#layout.jobs + id, options);

@@ -57,9 +57,9 @@ export class Queue {
     stats(options?: import("./transport.js").CallOptions | undefined): Promise<import("./queue-store.js").QueueStats>;
     /**
      * The jobs that were set aside and whose id has this prefix.
-     * @param {CallOptions} [options]
+     * @param {CallOptions} [options] @returns {AsyncGenerator<FailedJob, void>}
      */
-    failed(prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<FailedJob, void, unknown>;
+    failed(prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<FailedJob, void>;
     /**
      * Deletes the jobs whose id has this prefix, which must not be empty, and returns their number. Running jobs lose their
      * leases, and it waits for their handlers to end. Throws Conflict if one still runs after `wait`, 60 by default.

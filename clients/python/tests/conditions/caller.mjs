@@ -20,6 +20,8 @@ const FORMS = {
   "Session.write": (_, options) => [{ append: [{ data: "new" }], ...options }],
   "Session.write in keys": (name, options) => [{ keys: put(name, options) }],
   "Reply.start in keys": (name, options) => [{ keys: put(name, options) }],
+  "Client.queue": (_, options) => ["name", options],
+  "Queue.work": (_, options) => [() => {}, { signal: AbortSignal.abort(), ...options }],
   "Client.transaction in a put": (name, options) => [[], put(name, options)],
   "Client.transaction in a delete": (name, options) => [[], [{ delete: name, ...options }]],
   "Client.transaction in a condition": (key, options) => [[{ key, value: "old", ...options }], put(key)],
@@ -117,7 +119,13 @@ export class Caller {
     const client = this.#client;
     const log = client.session(name);
     const store = new raftd.RaftdSessionStore(client, { prefix });
+    const queue = client.queue(prefix.slice(0, -1));
+    if (owner === "FailedJob" || method === "remove") {
+      await client.transaction([], ["jobs", "failed"].flatMap((state) => put(`queues/${prefix}${state}/${name}`)));
+    }
     const owners = {
+      Queue: () => queue,
+      FailedJob: async () => (await queue.failed().next()).value,
       Client: () => client,
       Session: () => log,
       Heap: () => client.heap(name),

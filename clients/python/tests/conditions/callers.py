@@ -51,6 +51,7 @@ class PythonCaller:
         owner, name = method.split()[0].split(".")
         log = self.client.session(data.name)
         owners = {"Client": self.client, "Session": log, "Heap": self.client.heap(data.name), "Reply": log.reply("r")}
+        owners["Queue"] = self.client.queue(data.prefix.removesuffix("/"))
         self.method = getattr(owners[owner], name)
         known = data.arguments() | {"source": b"new", "then": [raftd.Put(data.name, "new")]}
         usual = {name: known[name] for name in signature(self.method).parameters if name in known}

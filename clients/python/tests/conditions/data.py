@@ -41,6 +41,7 @@ class Data:
         return [
             *[(log.name, log.revision, log.first_index) for log in logs],
             *client.list(self.prefix),
+            *client.list(f"queues/{self.prefix}"),
             *client.heaps.list(self.prefix),
             *client.heaps(prefix=self.prefix),
             *client.holders(self.prefix),

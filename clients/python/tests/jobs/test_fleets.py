@@ -9,7 +9,7 @@ from uuid import uuid4
 
 import pytest
 from guide import queue_rules
-from raftd import AsyncClient, AsyncQueue, Forbidden, Job, Put, RaftdError
+from raftd import AsyncClient, AsyncQueue, Client, Forbidden, Job, Put, RaftdError
 from raftd._jobs.layout import Progress
 from replies import LONG, shown
 from secured import Closed
@@ -92,6 +92,26 @@ def test_a_worker_stops_during_an_outage(programs: Programs, tmp_path: Path, fau
             cluster.nodes[0].kill()
             cluster.start()
             assert [job.attempt for job in await run_all(client.queue("q"))] == [2]
+
+    with Cluster.on_free_ports(programs, tmp_path, count=1) as cluster:
+        cluster.start()
+        asyncio.run(main(cluster))
+
+
+@pytest.mark.extended
+def test_a_worker_finds_the_jobs_that_a_purge_has_hidden_from_its_watch(programs: Programs, tmp_path: Path) -> None:
+    async def main(cluster: Cluster) -> None:
+        started: asyncio.Queue[Job] = asyncio.Queue()
+        async with asyncio.timeout(LONG), AsyncClient(cluster.nodes[0].url, timeout=50) as client:
+            queue = client.queue("q")
+            async with worker(queue, started.put):
+                await until(lambda: keys(queue, "live/slots/"))
+                # The worker does not run meanwhile.
+                cluster.restart(cluster.nodes[0])
+                with Client(cluster.nodes[0].url, timeout=50) as other:
+                    other.queue("q").add("hidden")
+                    other.purge()
+                assert (await started.get()).data == "hidden"
 
     with Cluster.on_free_ports(programs, tmp_path, count=1) as cluster:
         cluster.start()
