@@ -1,0 +1,1 @@
+"""The job queue, beside arq and Procrastinate, and at scale."""
