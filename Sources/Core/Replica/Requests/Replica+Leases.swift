@@ -152,7 +152,8 @@ extension Replica {
             leases.expiry = (index, Set(ended.map(\.token)))
         } else {
             next = reading.advanced(
-                byMilliseconds: raft.defersProposals ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds)
+                byMilliseconds: raft.defersProposals ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds
+            )
         }
         // They are gone then, or have to be ended still.
         for claim in ended { leases.queue.add(claim, at: next) }

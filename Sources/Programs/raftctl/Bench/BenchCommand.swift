@@ -169,7 +169,9 @@ struct BenchCommand: ClusterCommand {
     private func problems(of result: LoadResult) -> [String] {
         if let reason = result.spaceError {
             let items = kind == .sessions ? "steps" : "keys"
-            return ["the run stopped because the cluster is full (\(reason)). Lower --value-size, or write fewer \(items)"]
+            return [
+                "the run stopped because the cluster is full (\(reason)). Lower --value-size, or write fewer \(items)"
+            ]
         }
         if result.isAbandoned {
             return ["the run stopped because no request succeeded for \(LoadPlan.outageSeconds) s: see the errors"]

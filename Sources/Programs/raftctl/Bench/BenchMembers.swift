@@ -35,7 +35,8 @@ final class BenchMembers {
         guard !loaded.isEmpty else {
             let role = target == .all ? "" : " and matches --to \(target.rawValue)"
             throw ToolFailure(
-                "no node to benchmark: no node at \(endpoints) has a reachable client port\(role)", ToolExit.unavailable)
+                "no node to benchmark: no node at \(endpoints) has a reachable client port\(role)", ToolExit.unavailable
+            )
         }
         // The lookups and the cleanup must survive the loss of the node in --endpoints.
         try client.learnEndpoints()
