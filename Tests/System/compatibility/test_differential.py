@@ -18,7 +18,7 @@ from .differential import calls, side
 from .differential.applications import APPLICATIONS
 from .differential.comparison import compare
 from .differential.conversations import GENERATORS, STYLES, program
-from .differential.corrections import CORRECTIONS
+from .differential.corrections import ADDITIONS, CORRECTIONS
 from .test_released_clients import prepare
 
 pytestmark = pytest.mark.nightly(job="differential")
@@ -99,7 +99,7 @@ def test_only_wrong_results_have_changed(suite, checkout, programs, seed, tmp_pa
     problems = []
     corrected = Counter()
     for case in cases:
-        differences, wrong_results = compare(old, new, case, corrections)
+        differences, wrong_results = compare(old, new, case, corrections, additions=ADDITIONS.get(LAST_RELEASE, []))
         corrected.update(wrong_results)
         problems += [f"seed {case['seed']}, {case.get('style', 'calls')}:\n{each}" for each in differences]
         expected = {each.wrong_result for each in corrections if each.example == case}

@@ -1,6 +1,7 @@
 """Finds the aspects in which two releases differ on one program."""
 
 import json
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from difflib import unified_diff
@@ -27,6 +28,21 @@ class Correction:
 
 
 @dataclass(frozen=True)
+class Addition:
+    """Internal records or events that a fix needs, and that the old release lacks."""
+
+    reason: str
+    suites: tuple[str, ...]
+    pattern: str
+    """Matches the name of a stored log, or the name and kind of a watch's event."""
+
+    def matches(self, aspect: str, row: Any, program: dict[str, Any]) -> bool:
+        if aspect not in ("stored", "watch") or program["suite"] not in self.suites:
+            return False
+        return re.fullmatch(self.pattern, row[0] if aspect == "watch" else row.get("name", "")) is not None
+
+
+@dataclass(frozen=True)
 class Difference:
     aspect: str
     old: list[Any]
@@ -38,7 +54,12 @@ class Difference:
 
 
 def compare(
-    old: Side, new: Side, program: dict[str, Any], corrections: Sequence[Correction] = (), runs: int = MAX_RUNS
+    old: Side,
+    new: Side,
+    program: dict[str, Any],
+    corrections: Sequence[Correction] = (),
+    runs: int = MAX_RUNS,
+    additions: Sequence[Addition] = (),
 ) -> tuple[list[Difference], set[str]]:
     """Returns the differences that remain after the corrections, and the wrong results that the old release had.
 
@@ -49,7 +70,11 @@ def compare(
     wrong_results = set()
     for _ in range(runs):
         olds.append(expected := old(program))
-        news.append(new(program))
+        news.append(actual := new(program))
+        for addition, aspect in product(additions, expected):
+            actual[aspect] = [
+                row for row in actual[aspect] if not addition.matches(aspect, row, program) or row in expected[aspect]
+            ]
         for correction in corrections:
             for aspect in expected.keys() & correction.aspects:
                 if (corrected := correction.apply(expected[aspect], program)) != expected[aspect]:

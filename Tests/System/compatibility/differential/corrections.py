@@ -5,7 +5,7 @@ A correction changes only the wrong part of an observation, so the rest is still
 import re
 from typing import Any
 
-from .comparison import Correction, Difference
+from .comparison import Addition, Correction, Difference
 from .conversations import OWN_TEXT, program, redacted
 
 RESULT = re.compile(
@@ -80,6 +80,20 @@ CORRECTIONS = {
             ("AI SDK",),
             mark_outputs_as_dynamic,
             program("openai", 1, "released"),
+        ),
+    ],
+}
+ADDITIONS = {
+    "0.10": [
+        Addition(
+            "a thread's pauses are recorded, so that an old click does not pass in a thread that was begun again",
+            ("langgraph", "pauses"),
+            r"langgraph/@pauses/@raftd/replies/CHECKPOINT( session_append| session_update)?",
+        ),
+        Addition(
+            "readers get `interrupt` at once, so the reply is rewritten if a paused graph's note must precede it",
+            ("pauses",),
+            r"langgraph/t/@raftd/replies/[\w-]+ session_truncate",
         ),
     ],
 }
