@@ -49,14 +49,14 @@ def test_a_lock_may_wait_for_any_time(programs, node):
         output_of(programs.raftctl, "lock", "job", "--wait", wait, "--endpoints", node.url, "--", "true")
 
 
-def test_a_token_has_at_most_64_scopes(node):
+def test_a_token_has_at_most_128_scopes(node):
     def create(count, write):
         body = {"name": "anonymous", "read": [f"kv/{number}" for number in range(count)], "write": write}
         return api(node, node.operator_token.read_text().strip()).ask("POST", "/v1/tokens", json=body)
 
-    for count, write in (65, []), (64, ["kv/a"]), (61, ["*"]):
+    for count, write in (129, []), (128, ["kv/a"]), (125, ["*"]):
         assert refusal(create(count, write)) == (400, "invalid_rule")
-    assert create(60, ["*"]).status == 201
+    assert create(124, ["*"]).status == 201
 
 
 def test_an_imported_time_needs_no_colon_in_its_offset(programs, node, tmp_path):

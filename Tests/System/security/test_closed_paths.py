@@ -22,6 +22,7 @@ MESSAGES = [
     "message",
     "report",
     "timeline",
+    "stopping",
 ]
 OF_NODES = {f"/raft/{name}" for name in MESSAGES}
 """Only other nodes talk here, with a certificate (docs/internals/protocol.md)."""
