@@ -35,7 +35,8 @@ def test_the_tested_releases_are_the_declared_and_the_pinned_ones():
     pinned = {Requirement(each).name: each.partition("==")[2] for each in pins("dev")}
     assert {name: pinned[name] for name in TESTED} == {name: newest for name, (_, newest) in TESTED.items()}
     extras = tomllib.loads((TESTS.parent / "pyproject.toml").read_text())["project"]["optional-dependencies"]
-    for (requirement,) in extras.values():
+    for requirements in extras.values():
+        (requirement,) = (each for each in requirements if not each.startswith("numpy>="))
         name, minimum = re.fullmatch(r"([\w-]+)>=([\d.]+)", requirement).groups()
         assert f"{TESTED[name][0]}.".startswith(f"{minimum}.")
 
