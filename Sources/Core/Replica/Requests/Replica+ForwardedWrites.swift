@@ -6,9 +6,8 @@ import StateMachine
 extension Replica {
     /// Appends the commands that other nodes have forwarded, in the turn in which they arrive.
     func proposeForwarded(now: Instant, wallClock: UInt64) {
-        // The next leader is known soon: the commands wait for it.
-        guard !raft.defersProposals else { return }
-        guard !forwards.arrived.isEmpty else { return }
+        // While proposals are deferred, the next leader is known soon: the commands wait for it.
+        guard !forwards.arrived.isEmpty, !Admission.defersProposals(&raft) else { return }
         let arrived = forwards.arrived
         forwards.arrived.removeAll(keepingCapacity: true)
         for batch in arrived {

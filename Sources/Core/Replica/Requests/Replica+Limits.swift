@@ -28,6 +28,10 @@ struct Admission {
     /// `inout`, since a read of the property would copy the engine at every commit.
     @inline(never)
     fileprivate static func isRemoved(_ raft: inout Raft) -> Bool { raft.isRemoved }
+
+    /// `inout`, or each call would copy the engine.
+    @inline(never)
+    static func defersProposals(_ raft: inout Raft) -> Bool { raft.defersProposals }
 }
 
 /// The reason why a write does not fit into the state.

@@ -160,7 +160,7 @@ extension Replica {
         guard writes.hasQueued else { return }
         if raft.isLeader {
             // During a transfer the next leader is known soon, and a corrupt leader hands over.
-            if !raft.defersProposals, !isCorrupt { proposeQueued(now: now, wallClock: wallClock) }
+            if !Admission.defersProposals(&raft), !isCorrupt { proposeQueued(now: now, wallClock: wallClock) }
         } else if let leader = raft.leader, let address = address(of: leader.instance) {
             forwardQueued(to: leader, at: address, now: now)
         }
@@ -233,7 +233,9 @@ extension Replica {
     /// Appends a command that only this leader may give.
     /// - Returns: the index of its entry; `nil` if it may not be logged now.
     func propose(_ operation: Operation, now: Instant, wallClock: UInt64) -> LogIndex? {
-        guard !raft.defersProposals, !isCorrupt, refusal(of: operation, spaceRefusal) == nil else { return nil }
+        guard !Admission.defersProposals(&raft), !isCorrupt, refusal(of: operation, spaceRefusal) == nil else {
+            return nil
+        }
         proposals.proposed.append(.leader)
         raft.step(.propose([Command(operation).payload(timestamp: wallClock, mayFall: mayTimeFall)]), now: now)
         return raft.log.lastIndex
