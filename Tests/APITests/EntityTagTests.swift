@@ -13,15 +13,6 @@ import Testing
 
     private func weak(_ revision: UInt64?) -> EntityTags.Tag { EntityTags.Tag(isWeak: true, revision: revision) }
 
-    @Test(arguments: [
-        "\"7\"", "\"0\"", "\"07\"", "\"\"", "\"", "7", "W/\"7\"", "\"7\",\"8\"", "\"18446744073709551616\"",
-    ])
-    func theShortcutAgreesWithTheParser(line: String) {
-        let revision = EntityTags.strongRevision(ArraySlice(line.utf8))
-        #expect((revision != nil) == ["\"7\"", "\"0\""].contains(line))
-        if let revision { #expect((try? tags(line)) == .list([strong(revision)])) }
-    }
-
     @Test func noHeaderIsNoCondition() throws {
         #expect(try EntityTags([], header: "If-Match") == nil)
     }

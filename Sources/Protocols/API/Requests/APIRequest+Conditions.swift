@@ -4,9 +4,6 @@ import StateMachine
 /// `If-Match` and `If-None-Match`, for keys and the contents of heaps. Each throws 400 for what its method does not take.
 extension APIRequest {
     func ifMatch() throws(APIError) -> Condition {
-        if let revision = http.headers.only("if-match").flatMap(EntityTags.strongRevision) {
-            return .matchesAny(revisions: [revision])
-        }
         switch try EntityTags(http.headers.allBytes("if-match"), header: "If-Match") {
         case .none: return .none
         case .any: return .exists

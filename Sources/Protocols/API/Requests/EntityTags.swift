@@ -31,12 +31,6 @@ enum EntityTags: Equatable {
         self = .list(tags)
     }
 
-    /// The revision of a line that is exactly one of this server's tags, as clients send it.
-    static func strongRevision(_ line: ArraySlice<UInt8>) -> UInt64? {
-        guard line.count > 2, line.first == UInt8(ascii: "\""), line.last == line.first else { return nil }
-        return canonicalRevision(line[line.startIndex + 1..<line.endIndex - 1])
-    }
-
     /// Weak comparison (RFC 9110, section 8.8.3.2).
     func matchesWeakly(_ revision: UInt64) -> Bool {
         switch self {

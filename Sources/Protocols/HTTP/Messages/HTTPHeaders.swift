@@ -44,17 +44,6 @@ public struct HTTPHeaders: Sendable {
         return nil
     }
 
-    /// The value of the field called `name`; nil unless there is exactly one.
-    public func only(_ name: String) -> ArraySlice<UInt8>? {
-        guard mayContain(name) else { return nil }
-        var found: Range<Int>?
-        for field in fields where bytes.equalsIgnoringCase(name, in: field.name) {
-            guard found == nil else { return nil }
-            found = field.value
-        }
-        return found.map { bytes[$0] }
-    }
-
     /// The values of all fields called `name`, in order.
     public func all(_ name: String) -> [String] { allBytes(name).map { String(decoding: $0, as: UTF8.self) } }
 
