@@ -78,9 +78,7 @@ extension Replica {
 
     /// True if the node that has answered at the address of a member without a disk may be bound to it.
     func mayBind(_ number: Member.Number, to sender: Identity, now: Instant) -> Bool {
-        // Spares each response of a bound member the copy below.
-        if raft.configuration.members.contains(where: { $0.number == number && $0.instance != nil }) { return true }
-        guard raft.isLeader, let member = member(number), member.instance == nil else { return true }
+        guard let member = member(number), member.instance == nil, raft.isLeader else { return true }
         switch admissibility(of: sender, at: address(of: member), now: now) {
         case .admitted: return true
         case .pending: return false
