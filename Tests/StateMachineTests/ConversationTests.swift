@@ -35,7 +35,8 @@ import Tiers
     @Test mutating func revisionsBeginWithTheUpgradeEntry() throws {
         apply(Self.step())
         apply(.session(SessionCommand([0x61], .fork(to: [0x62]))))
-        #expect(summary?.revision == 0 && [[0x61], [0x62]].allSatisfy { state.sessionLogs.get($0)?.header == nil })
+        #expect(
+            summary?.revision == 0 && [[0x61], [0x62]].allSatisfy { state.sessionLogs.get($0)?.header == .implied })
         apply(.upgrade(to: .backups))
         #expect(summary?.revision == 1 && summary?.changedAt == 1000)
         let stale = Self.write { $0.condition = .matchesAny(revisions: [0]) }

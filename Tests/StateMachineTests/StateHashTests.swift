@@ -86,12 +86,12 @@ struct StateHashTests {
             ("index of a session log", { $0.sessionLogs.put(key, SessionLog(first: 1)) }),
             ("entry of a session log", { $0.putLog(key) { $0.append([1]) } }),
             ("revision of a session log", { $0.putLog(key) { _ in } }),
-            ("TTL of a session log", { $0.putLog(key) { $0.header?.ttl = 1 } }),
+            ("TTL of a session log", { $0.putLog(key) { $0.header.ttl = 1 } }),
             (
                 "state of a session log",
                 {
                     $0.putLog(key) {
-                        $0.header?.state = SessionState().applying([.init(name: [], value: [])], hashesPairs: false)
+                        $0.header.state = SessionState().applying([.init(name: [], value: [])], hashesPairs: false)
                     }
                 }
             ),
@@ -238,7 +238,8 @@ extension StateMachine {
 
 extension StateMachine {
     fileprivate mutating func putLog(_ name: [UInt8], _ change: (inout SessionLog) -> Void) {
-        var log = SessionLog(header: .implied)
+        var log = SessionLog()
+        log.header.isImplied = false
         change(&log)
         sessionLogs.put(name, log)
     }

@@ -75,7 +75,7 @@ extension StateMachine {
         let name = command.session
         // Not the log itself: a second reference would make the write copy its entries.
         let found = sessionLogs.logs.read(name) {
-            (status: $0.status, stateBytes: $0.effectiveHeader.state.byteCount, revision: $0.revision)
+            (status: $0.status, stateBytes: $0.header.state.byteCount, revision: $0.revision)
         }
         let status = found?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
@@ -85,7 +85,7 @@ extension StateMachine {
         if let mismatch = write.condition.mismatch(with: found?.revision) { return mismatch }
         var state: SessionState?
         if !write.stateChanges.isEmpty {
-            let current = sessionLogs.logs.read(name) { $0.effectiveHeader.state } ?? SessionState()
+            let current = sessionLogs.logs.read(name) { $0.header.state } ?? SessionState()
             state = current.applying(write.stateChanges, hashesPairs: logContents >= .format8)
         }
         let stateBytes = state?.byteCount ?? found?.stateBytes ?? 0
@@ -182,7 +182,7 @@ extension StateMachine {
         sessionStages.logs.logs.forEach { key, stage in
             guard stage.revision < index else { return true }
             let (session, id) = StageKey.split(key)
-            found.append((.session(SessionCommand(session, .discardStage(id: id))), stage.header?.changedAt ?? 0))
+            found.append((.session(SessionCommand(session, .discardStage(id: id))), stage.header.changedAt))
             return found.count < limit
         }
         return found

@@ -31,7 +31,7 @@ public struct SessionArchive: Sendable {
         func consider(_ name: [UInt8], _ log: SessionLog) -> Bool {
             let chunks = limits.archivableChunks(of: log)
             guard !chunks.isEmpty else { return true }
-            let changedAt = log.header?.changedAt ?? log.head(in: sessions.archive)?.timestamp ?? 0
+            let changedAt = log.header.isImplied ? log.head(in: sessions.archive)?.timestamp ?? 0 : log.header.changedAt
             if bytes > 0 || changedAt < time { found.append((name, changedAt, chunks.reduce(0) { $0 + $1.byteCount })) }
             return true
         }

@@ -28,25 +28,15 @@ struct SessionLog: Sendable {
 
     /// The log that it was forked from; `nil` for one that was begun, or forked by a release before 0.3.
     private(set) var origin: SessionOrigin?
-    /// Not an optional, since reading one member of that would copy all of it.
-    private(set) var effectiveHeader: SessionHeader
-    /// `nil` until the log changes after the upgrade to disk format 7.
-    var header: SessionHeader? {
-        get { effectiveHeader.isImplied ? nil : effectiveHeader }
-        @inline(__always) set {
-            guard let newValue else { return effectiveHeader = .implied }
-            effectiveHeader = newValue
-            effectiveHeader.isImplied = false
-        }
-    }
+    /// ``SessionHeader/implied`` until the log changes after the upgrade to disk format 7.
+    var header: SessionHeader
 
     /// An empty log, whose next entry gets `first`.
-    init(first: UInt64 = 0, origin: SessionOrigin? = nil, header: SessionHeader? = nil) {
+    init(first: UInt64 = 0, origin: SessionOrigin? = nil, header: SessionHeader = .implied) {
         self.first = first
-        effectiveHeader = .implied
         self.origin = origin
-        next = first
         self.header = header
+        next = first
     }
 
     /// The indexes of its entries.
@@ -57,7 +47,7 @@ struct SessionLog: Sendable {
     /// The index of the first entry in memory; ``next`` if there is none.
     var firstResident: UInt64 { chunks.first?.first ?? next }
     var referenceCount: Int { spans.count + chunks.count }
-    var epoch: UInt64 { effectiveHeader.epoch }
+    var epoch: UInt64 { header.epoch }
 
     /// The output heap and time of the newest entry.
     /// - Complexity: O(1), whatever the size of the entries.
@@ -68,10 +58,10 @@ struct SessionLog: Sendable {
     }
 
     /// The revision of the last change.
-    var revision: UInt64 { effectiveHeader.revision }
+    var revision: UInt64 { header.revision }
 
     /// The bytes of its entries and state, whether forks share them or not.
-    var size: Int { entryBytes + effectiveHeader.state.byteCount }
+    var size: Int { entryBytes + header.state.byteCount }
 
     /// The part of ``size`` that a truncation at `index` removes.
     /// - Complexity: O(chunks from there on).
@@ -96,13 +86,13 @@ struct SessionLog: Sendable {
         return archived + count * max(1, entryBytes / referenceCount / Int(Chunk.usualBytes))
     }
 
-    var status: SessionStatus { effectiveHeader.status }
+    var status: SessionStatus { header.status }
 
     /// Gives the log a new revision, and restarts its TTL.
     mutating func noteChange(at moment: SessionMoment) {
-        guard moment.keepsHeaders || header != nil else { return }
-        if header == nil { header = .implied }
-        header?.noteChange(at: moment)
+        guard moment.keepsHeaders || !header.isImplied else { return }
+        header.isImplied = false
+        header.noteChange(at: moment)
     }
 
     /// Adds an entry at the end.
@@ -302,7 +292,7 @@ extension StateHash {
             hasher.add(origin.session)
             hasher.add(origin.last)
         }
-        if !log.effectiveHeader.isImplied { log.effectiveHeader.add(to: &hasher) }
+        if !log.header.isImplied { log.header.add(to: &hasher) }
         return hasher.finish()
     }
 }

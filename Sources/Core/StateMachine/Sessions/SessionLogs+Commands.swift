@@ -12,7 +12,7 @@ extension SessionLogs {
         _ moment: SessionMoment, history: inout ChangeHistory
     ) -> SessionOutcome {
         if let refusal = refusal(of: get(name), head, expectedIndex) { return refusal }
-        let isCreated: Bool = create(name, header: moment.keepsHeaders ? SessionHeader(at: moment) : nil)
+        let isCreated: Bool = create(name, header: moment.keepsHeaders ? SessionHeader(at: moment) : .implied)
         var index: UInt64 = 0
         change(name) { log, chunks in
             index = log.next
@@ -27,7 +27,7 @@ extension SessionLogs {
     private func refusal(of log: SessionLog?, _ head: ExpectedHead, _ index: UInt64?) -> SessionOutcome? {
         if let rejection = log?.status.rejection { return rejection }
         if let index {
-            if log?.header?.isTruncated == true { return .logTruncated }
+            if log?.header.isTruncated == true { return .logTruncated }
             if index != log?.next ?? 0 { return .indexMismatch(next: log?.next ?? 0) }
         }
         let found: [UInt8]? = head == .anything ? nil : log?.head(in: archive)?.outputHeap
@@ -49,8 +49,9 @@ extension SessionLogs {
         let (truncation, messages, ttl) = (write.truncation, write.messages, write.ttl)
         let (changedAt, binds, stageID) = (write.changedAt, write.binds, write.staged?.id)
         let written: SessionWritten? = change(name) { log, chunks in
-            var header: SessionHeader = log.effectiveHeader
+            var header: SessionHeader = log.header
             if header.isImplied { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
+            header.isImplied = false
             var details: [ChangeDetail] = []
             if let index = truncation.map({ max($0, log.first) }), index < log.next {
                 for chunk in log.truncate(from: index) { chunks.remove(chunk) }
@@ -99,7 +100,7 @@ extension SessionLogs {
     }
 
     /// - Returns: false if the log exists.
-    private mutating func create(_ name: [UInt8], header: SessionHeader?) -> Bool {
+    private mutating func create(_ name: [UInt8], header: SessionHeader) -> Bool {
         guard !logs.contains(name) else { return false }
         put(name, SessionLog(header: header))
         return true
@@ -115,7 +116,7 @@ extension SessionLogs {
         guard source.indexes.contains(origin.last) else { return .entryMissing }
         guard get(target) == nil else { return .targetExists }
         var fork: SessionLog = source.prefix(through: origin.last, origin: knowsOrigin ? origin : nil, in: archive)
-        if moment.keepsHeaders || source.header != nil {
+        if moment.keepsHeaders || !source.header.isImplied {
             fork.header = SessionHeader(at: moment, forkOf: source.header)
         }
         put(target, fork)

@@ -80,7 +80,7 @@ extension SessionLogs {
         var position: Int = 0
         logs.forEachLeaf(from: name) { _, values, range in
             for index in range.prefix(count - position) {
-                let time: UInt64 = byTime ? values[index].header?.listedAt ?? 0 : 0
+                let time: UInt64 = byTime ? values[index].header.listedAt : 0
                 let rank: Rank = Rank(time: time, revision: values[index].revision, position: position)
                 position += 1
                 guard rank < cutoff, start.map({ $0 < rank }) ?? true else { continue }

@@ -71,7 +71,7 @@ extension SessionLogs {
             bytes -= size
             guard search.mode == .words, place.end > indexes.lowerBound else { continue }
             entries -= 1
-            bytes -= view.log.header?.state.byteCount ?? 0
+            bytes -= view.log.header.state.byteCount
         }
         return (stretches, later.count == Self.scanned.logs)
     }

@@ -39,14 +39,14 @@ extension SessionLogs {
             }
             let start = name == cursor.key ? cursor.innerPlace : nil
             if start == nil {
-                writer.append(
-                    log.header != nil ? ItemKind.withHeader : log.origin == nil ? ItemKind.log : ItemKind.fork)
+                let hasHeader = !log.header.isImplied
+                writer.append(hasHeader ? ItemKind.withHeader : log.origin == nil ? ItemKind.log : ItemKind.fork)
                 writer.appendLengthPrefixed(name)
                 writer.appendVarint(log.first)
                 writer.appendVarint(log.next)
-                if log.header != nil { writer.append(flag: log.origin != nil) }
+                if hasHeader { writer.append(flag: log.origin != nil) }
                 log.origin?.encode(into: &writer)
-                log.header?.encode(into: &writer, withLead: format >= .format9)
+                if hasHeader { log.header.encode(into: &writer, withLead: format >= .format9) }
             }
             next.innerPlace =
                 encodeSpans(of: log, from: start ?? log.first, into: &writer, &next.written)
@@ -131,7 +131,7 @@ extension SessionLogs {
                 guard first <= next else { throw .malformed("a session log ends before it begins") }
                 let isFork: Bool = hasHeader ? try reader.readFlag() : kind == ItemKind.fork
                 let origin = isFork ? try SessionOrigin(reading: &reader, end: next) : nil
-                let header: SessionHeader? = hasHeader ? try SessionHeader(reading: &reader, end: end) : nil
+                let header = hasHeader ? try SessionHeader(reading: &reader, end: end) : .implied
                 self = .log(name: name, SessionLog(first: first, origin: origin, header: header), next: next)
             case ItemKind.entry: self = .entry(encoded: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
             case ItemKind.sharedChunk:

@@ -61,13 +61,13 @@ struct SessionLogs: Sendable {
             hash -= .sessionLog(name, log)
             entryCount -= log.count
             tailBytes -= log.archivableTailBytes
-            let deadline: UInt64 = log.effectiveHeader.deadline
+            let deadline: UInt64 = log.header.deadline
             let result = body(&log, &chunks)
             ownBytes += SessionLogs.ownBytes(name, log)
             hash += .sessionLog(name, log)
             entryCount += log.count
             tailBytes += log.archivableTailBytes
-            deadlines.move(name, from: deadline, to: log.effectiveHeader.deadline)
+            deadlines.move(name, from: deadline, to: log.header.deadline)
             return result
         }
     }
@@ -80,7 +80,7 @@ struct SessionLogs: Sendable {
         hash += .sessionLog(name, log)
         entryCount += log.count
         tailBytes += log.archivableTailBytes
-        deadlines.move(name, from: 0, to: log.effectiveHeader.deadline)
+        deadlines.move(name, from: 0, to: log.header.deadline)
     }
 
     private mutating func forget(_ name: [UInt8], _ log: SessionLog) {
@@ -90,12 +90,12 @@ struct SessionLogs: Sendable {
         hash -= .sessionLog(name, log)
         entryCount -= log.count
         tailBytes -= log.archivableTailBytes
-        deadlines.move(name, from: log.effectiveHeader.deadline, to: 0)
+        deadlines.move(name, from: log.header.deadline, to: 0)
     }
 
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
         let entries: Int = (log.openChunk?.byteCount ?? 0) + log.chunks.count * SessionLog.referenceOverhead
-        let header: Int = (log.origin?.session.count ?? 0) + log.effectiveHeader.state.byteCount + log.status.byteCount
+        let header: Int = (log.origin?.session.count ?? 0) + log.header.state.byteCount + log.status.byteCount
         return SessionLog.overhead + name.count + entries + log.spans.count * SessionLog.Span.overhead + header
     }
 }

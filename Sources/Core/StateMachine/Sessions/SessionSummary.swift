@@ -33,7 +33,7 @@ public struct SessionSummary: Sendable, Equatable {
     init(
         _ log: SessionLog, in table: BlockTable, at moment: SessionMoment, withState: Bool, isHeld: (LeaseClaim) -> Bool
     ) {
-        let header: SessionHeader = log.effectiveHeader
+        let header: SessionHeader = log.header
         let isTracked: Bool = moment.keepsHeaders || !header.isImplied
         indexes = log.indexes
         origin = log.origin

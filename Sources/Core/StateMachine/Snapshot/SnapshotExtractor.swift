@@ -147,9 +147,9 @@ public struct SnapshotExtractor: Sendable {
         switch try SessionLogs.Item(reading: &reader, end: .max, isStage: false) {
         case .log(let name, let log, let next):
             skipsEntries = !includesLog(name)
-            let header = log.header ?? .implied
+            let header = log.header
             return .log(
-                name: name, indexes: log.first..<next, changedAt: log.header?.changedAt,
+                name: name, indexes: log.first..<next, changedAt: header.isImplied ? nil : header.changedAt,
                 ttl: header.ttl == 0 ? nil : header.ttl, state: header.state, closure: header.status.closure)
         case .entry(let encoded):
             guard readsEntries, !skipsEntries else { return nil }
