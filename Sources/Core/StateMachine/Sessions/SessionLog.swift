@@ -104,7 +104,7 @@ struct SessionLog: Sendable {
     /// See ``PackedEntries/append(count:following:_:)``.
     /// - Returns: the index and the hash of the entry.
     /// - Complexity: O(bytes), and a copy of a chunk if another log shares it.
-    @discardableResult
+    @discardableResult @inline(__always)
     mutating func append(
         count: Int, following: Int, _ write: (inout ByteOutput) -> Void
     ) -> (index: UInt64, hash: StateHash) {

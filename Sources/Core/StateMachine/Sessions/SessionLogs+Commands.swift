@@ -16,9 +16,10 @@ extension SessionLogs {
         var index: UInt64 = 0
         change(name) { log, chunks in
             index = log.next
-            let detail: ChangeDetail = log.append(entry.encode(timestamp: moment.timestamp), sharing: &chunks)
+            log.append(encoded: [entry.encode(timestamp: moment.timestamp)], sharing: &chunks) {
+                history.append(Resource(.session, name), isCreated ? .created : .updated, $0, revision: moment.revision)
+            }
             log.noteChange(at: moment)
-            history.append(Resource(.session, name), isCreated ? .created : .updated, detail, revision: moment.revision)
         }
         return index == 0 && !isCreated
             ? .appendedToEmpty(revision: moment.revision) : .appended(index: index, revision: moment.revision)

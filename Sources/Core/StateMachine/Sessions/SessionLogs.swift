@@ -102,46 +102,40 @@ struct SessionLogs: Sendable {
 
 // Changes of a log that keep the shared chunks counted.
 extension SessionLog {
-    /// - Returns: the entry, as the history refers to it.
-    private mutating func append(
-        count: Int, following: Int, sharing shared: inout SessionChunks, _ write: (inout ByteOutput) -> Void
-    ) -> ChangeDetail {
-        let (index, hash): (UInt64, StateHash) = append(count: count, following: following, write)
-        let last = chunks.count - 1
-        if chunks[last].isClosed { replaceChunk(at: last, by: shared.add(chunks[last])) }
-        return .entry(index: index, hash: hash.low)
-    }
-
-    mutating func append(_ encoded: [UInt8], following: Int = 0, sharing shared: inout SessionChunks) -> ChangeDetail {
-        append(count: encoded.count, following: following, sharing: &shared) { $0.append(encoded.span) }
-    }
-
-    /// The same for all entries of one write.
-    mutating func append(contentsOf entries: [[UInt8]], sharing shared: inout SessionChunks) -> [ChangeDetail] {
-        var following: Int = entries.byteCount
-        return entries.map { entry in
-            following -= entry.count
-            return append(entry, following: following, sharing: &shared)
+    /// Appends the entries of one write, and reports each as the history refers to it.
+    /// - Parameter write: encodes an entry in place, in `count` bytes.
+    @inline(__always)
+    private mutating func append<Entry>(
+        _ entries: [Entry], sharing shared: inout SessionChunks, count: (Entry) -> Int,
+        write: (Entry, inout ByteOutput) -> Void, _ report: (ChangeDetail) -> Void
+    ) {
+        var following: Int = entries.reduce(0) { $0 + count($1) }
+        for entry in entries {
+            let bytes = count(entry)
+            following -= bytes
+            let (index, hash): (UInt64, StateHash) = append(count: bytes, following: following) { write(entry, &$0) }
+            let last = chunks.count - 1
+            if chunks[last].isClosed { replaceChunk(at: last, by: shared.add(chunks[last])) }
+            report(.entry(index: index, hash: hash.low))
         }
     }
 
-    /// The same for messages, which are encoded in place.
+    mutating func append(
+        encoded entries: [[UInt8]], sharing shared: inout SessionChunks, _ report: (ChangeDetail) -> Void = { _ in }
+    ) {
+        append(entries, sharing: &shared, count: \.count, write: { $1.append($0.span) }, report)
+    }
+
     mutating func append(
         _ messages: [SessionMessage], timestamp: UInt64, sharing shared: inout SessionChunks,
         _ report: (ChangeDetail) -> Void
     ) {
-        var following: Int = messages.reduce(0) { $0 + $1.storedCount }
-        for message in messages {
-            let (count, name, isOpaque) = (message.storedCount, message.id ?? [], message.isOpaque)
-            let id = name.span
-            let data = message.data.span
-            following -= count
-            let detail = append(count: count, following: following, sharing: &shared) { output in
-                output.append(word: timestamp)
-                SessionMessage.write(id: id, data: data, isOpaque: isOpaque, to: &output)
-            }
-            report(detail)
+        func write(_ message: SessionMessage, to output: inout ByteOutput) {
+            let id = message.id ?? []
+            output.append(word: timestamp)
+            SessionMessage.write(id: id.span, data: message.data.span, isOpaque: message.isOpaque, to: &output)
         }
+        append(messages, sharing: &shared, count: \.storedCount, write: write, report)
     }
 
     /// Adds the entries of a stage that begins at ``next``.
@@ -155,8 +149,7 @@ extension SessionLog {
             if openChunk == nil {
                 append(chunk.isClosed ? shared.add(chunk) : chunk)
             } else {
-                // discarded: the history has one change for the whole stage
-                _ = append(contentsOf: (chunk.first..<chunk.next).map { Array(chunk[$0]) }, sharing: &shared)
+                append(encoded: (chunk.first..<chunk.next).map { Array(chunk[$0]) }, sharing: &shared)
             }
         }
     }

@@ -32,7 +32,7 @@ struct SessionStages: Sendable {
         }
         let entries = batch.entries.map { $0.entry.encode(timestamp: $0.timestamp ?? moment.timestamp) }
         logs.change(key) { log, chunks in
-            _ = log.append(contentsOf: entries, sharing: &chunks)  // discarded: stages have no history
+            log.append(encoded: entries, sharing: &chunks)
             log.noteChange(at: moment)
         }
         return .staged(count: batch.stage.count + UInt64(entries.count))
