@@ -23,8 +23,6 @@ extension Raft {
 
     /// True while a leader should append nothing, so that its successor has its whole log: during a handover, and from
     /// the entry that removes it on. A successor that lacks a later entry could lose the election.
-    /// Inlined, it would copy the engine.
-    @inline(never)
     public var defersProposals: Bool { isHandingOver || isLeader && !isVoter }
 
     /// The best target for a transfer: of the members that may lead, the one with the most entries; `nil` if there is none.

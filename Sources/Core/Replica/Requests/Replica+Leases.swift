@@ -151,9 +151,9 @@ extension Replica {
         if let index = propose(.lease(.expire(ended, term: raft.currentTerm)), now: now, wallClock: wallClock) {
             leases.expiry = (index, Set(ended.map(\.token)))
         } else {
+            let isDeferred = Admission.defersProposals(&raft)
             next = reading.advanced(
-                byMilliseconds: raft.defersProposals ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds
-            )
+                byMilliseconds: isDeferred ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds)
         }
         // They are gone then, or have to be ended still.
         for claim in ended { leases.queue.add(claim, at: next) }
