@@ -151,7 +151,7 @@ final class APIServer {
         let routes = Routes(
             of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
             maxAppendSize: self.options.maxAppendSize, maxHeapSize: self.options.maxHeapSize,
-            clusterAddress: self.options.cluster.map { "\($0.advertiseAddress)" })
+            clusterAddress: self.options.cluster.map { "\($0.advertiseAddress)" }, process: .random(in: 0 ... .max))
         var options = options
         options.policy = { [unowned self] request, client in
             var policy = routes.policy(for: request)

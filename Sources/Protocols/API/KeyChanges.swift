@@ -18,7 +18,8 @@ enum KeyChanges {
         let query = Query.changes(
             prefix: request.parameters.first("prefix") ?? [], after: start?.position, limit: try request.limit(),
             maxBytes: PageLimit.maxBytes)
-        return APICall(.read(query, .linearizable)) { response(to: $0, from: start) }
+        let process = request.process
+        return APICall(.read(query, .linearizable)) { response(to: $0, from: start, process: process) }
     }
 
     /// The cursor takes precedence, since a client may repeat its first query with it.
@@ -34,7 +35,9 @@ enum KeyChanges {
         return Start(cluster: parts[0], position: position)
     }
 
-    private static func response(to answer: Answer, from start: Start?) -> HTTPResponse {
+    /// - Parameter process: lets a client notice a restart. Data directories that were copied back repeat revisions
+    ///   within one cluster, and no node can know that.
+    private static func response(to answer: Answer, from start: Start?, process: UInt64) -> HTTPResponse {
         guard case .changes(let page, let cluster, let revision) = answer else { return answer.refusal }
         let remedy = "get a new cursor, then list the keys"
         if let other = start?.cluster, other != cluster.description {
@@ -63,6 +66,7 @@ enum KeyChanges {
                 }
                 json.pair("cursor", "\(cluster):\(next)")
                 json.pair("more", next < .endOf(revision: revision))
+                json.pair("process", String(process, radix: 16))
             }
         }
     }

@@ -22,10 +22,13 @@ public struct Routes: Sendable {
     private let maxHeapSize: UInt64
     /// The advertised address of the cluster port; `nil` for a standalone node.
     private let clusterAddress: String?
+    /// Random for each start of the node.
+    private let process: UInt64
 
     public init(
         of port: Route.Ports, origins: OriginValidator, maxValueSize: Int,
-        maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max, clusterAddress: String? = nil
+        maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max,
+        clusterAddress: String? = nil, process: UInt64 = 0
     ) {
         let routes = Routes.all.filter { $0.ports.contains(port) }
         self.routes = routes
@@ -37,6 +40,7 @@ public struct Routes: Sendable {
         appendAdvice = "; --max-append-size allows \(maxAppendSize) bytes in one write"
         self.maxHeapSize = maxHeapSize
         self.clusterAddress = clusterAddress
+        self.process = process
     }
 
     /// The policy for a request whose head has arrived: its route, body limit and response headers.
@@ -123,8 +127,7 @@ public struct Routes: Sendable {
         let admitted = APIRequest(
             http: request, parameters: try parameters(of: request, route),
             chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, maxAppendSize: maxAppendSize,
-            maxHeapSize: maxHeapSize,
-            caller: caller, clock: clock)
+            maxHeapSize: maxHeapSize, process: process, caller: caller, clock: clock)
         try route.check(admitted)
         return (route, admitted)
     }

@@ -100,11 +100,14 @@ def test_a_start_outside_the_history_is_rejected(node, raftctl):
 @pytest.mark.extended
 def test_a_cursor_survives_a_restart_but_not_a_restore(node, spare, raftctl):
     api(node).put("key", "old")
-    cursor = changes(api(node)).json()["cursor"]
+    first = changes(api(node)).json()
+    cursor = first["cursor"]
     api(node).put("key", "new")
+    assert changes(api(node)).json()["process"] == first["process"]
     node.stop()
     start(node)
-    assert [each["value"] for each in changes(api(node), cursor=cursor).json()["changes"]] == ["new"]
+    page = changes(api(node), cursor=cursor).json()
+    assert [each["value"] for each in page["changes"]] == ["new"] and page["process"] != first["process"]
     raftctl.connect(node)
     raftctl("backup", "backup")
     raftctl("restore", "backup", *target(spare))

@@ -63,7 +63,7 @@ enum OpenAPISchemas {
          "Changes": {"fields": {"revision": "count",
             "changes": [{"fields": {"key?": "string", "key_base64?": "base64", "value?": "string",
                 "value_base64?": "base64", "deleted?": "boolean", "revision": "count"}}],
-            "cursor": "string", "more": "boolean"}},
+            "cursor": "string", "more": "boolean", "process": "string"}},
          "HistoryGone": {"fields": {"error": "string",
             "code": {"enum": ["below_floor", "never_reached", "other_cluster"]},
             "floor?": "count", "revision?": "count"}}}

@@ -15,6 +15,8 @@ public struct APIRequest: Sendable {
     let maxAppendSize: Int
     /// `--max-heap-size`, in bytes.
     let maxHeapSize: UInt64
+    /// Random for each start of the node.
+    let process: UInt64
     public let caller: Caller
     /// Tells the Unix time in milliseconds.
     let clock: @Sendable () -> UInt64

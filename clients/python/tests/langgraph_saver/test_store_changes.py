@@ -3,7 +3,9 @@
 import asyncio
 import subprocess
 from copy import deepcopy
+from itertools import cycle
 from pathlib import Path
+from shutil import copytree, rmtree
 from uuid import uuid4
 
 import pytest
@@ -46,7 +48,7 @@ def record(client, monkeypatch):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("first_release", [pytest.param(None, marks=pytest.mark.ci), "0.10"])
-def test_workers_agree_with_the_model_across_purges_and_restores(
+def test_workers_agree_with_the_model_across_purges_restores_and_copies(
     first_release, new_cluster, programs, tmp_path, random, clock, monkeypatch
 ):
     """With a release, the node is upgraded half way."""
@@ -79,6 +81,23 @@ def test_workers_agree_with_the_model_across_purges_and_restores(
         cluster.wait_upgraded()
         model = saved
         await run(25)
+        await copy_back()
+
+    async def copy_back():
+        """An idle worker misses the copy and the writes that repeat its revisions."""
+        nonlocal model
+        node.stop()
+        copy, saved = copytree(node.directory, tmp_path / uuid4().hex), deepcopy(model)
+        cluster.restart(node)
+        await run(10)
+        node.stop()
+        rmtree(node.directory)
+        copy.rename(node.directory)
+        cluster.restart(node)
+        model, idle = saved, workers.pop(0)
+        await run(60)
+        workers.append(idle)
+        await run(0)
 
     async def scenario():
         async with AsyncClient(node.url, timeout=50) as other:
@@ -123,6 +142,18 @@ def test_a_warm_search_is_one_small_request(client, folder, monkeypatch):
         assert [item.value["n"] for item in store.search(folder, limit=2)] == [-number, number + 2]
         [(route, response)] = exchanges
         assert route == "/v1/changes" and len(response.body) < 1000
+
+
+def test_a_store_verifies_its_copy_once_at_each_node(new_cluster, monkeypatch):
+    cluster = new_cluster()
+    cluster.start(timeout=60)
+    urls = cycle(node.url for node in cluster.nodes)
+    with serving(lambda request: forward(request, next(urls))) as proxy, Client(proxy, timeout=50) as client:
+        store = RaftdStore(client)
+        store.put(("ada",), "a", {})
+        exchanges = record(client, monkeypatch)
+        assert all(store.search(("ada",)) for _ in range(12))
+    assert 2 <= [route for route, _ in exchanges].count("/v1/kv") <= 3
 
 
 def test_a_search_does_not_download_every_version_of_a_busy_item(client, folder, monkeypatch):

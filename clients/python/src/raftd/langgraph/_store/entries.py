@@ -27,11 +27,14 @@ class Changes:
     """None if the node or a proxy has rejected the read, or if it was abandoned."""
     code: str = ""
     """Of a node's rejection."""
+    processes: frozenset[str] = frozenset()
+    """Of the nodes that have responded. A node has a new one after each start."""
 
 
 def read_changes(prefix: str, limit: int, cursor: str | None = None) -> Steps[Changes]:
     """The writes after the cursor, including all that were acknowledged before the call. Without one, only a cursor."""
     entries: dict[str, KeyValue | None] = {}
+    processes: set[str] = set()
     superseded = 0
 
     def is_rejection(response: Answer) -> bool:
@@ -46,7 +49,8 @@ def read_changes(prefix: str, limit: int, cursor: str | None = None) -> Steps[Ch
             key = key_of(each)
             superseded += len(old.value) if (old := entries.get(key)) else 0
             entries[key] = None if each.get("deleted") else _entry(key, each)
-        return Changes(entries, document["cursor"]), document["more"]
+        processes.add(document["process"])
+        return Changes(entries, document["cursor"], processes=frozenset(processes)), document["more"]
 
     # A proxy may also serve a page of its own for unknown paths.
     with suppress(WrongAddress):

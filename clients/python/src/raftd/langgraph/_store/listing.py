@@ -1,7 +1,7 @@
 """A client's copy of the items under a prefix, without their values."""
 
 from bisect import bisect_left, insort
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 
 from .._steps import Pacer, Steps
@@ -33,6 +33,8 @@ class Listing:
     """No item expires earlier."""
     cursor: str | None = None
     """The listing has every write up to it. None if the server or a proxy has rejected the read of changes."""
+    processes: frozenset[str] = frozenset()
+    """Those whose history it was verified against. Another one may run on a data directory that was copied back."""
     retry_at: float = 0.0
     """When to request a cursor again, by the monotonic clock."""
 
@@ -69,7 +71,9 @@ class Listing:
                     outside[key] = new
             yield from pacer.pause()
         matrix = (yield from self.matrix.updated(set(updates), rows)) if self.matrix else None
-        return Listing(matrix, items, by_key, outside, size, expiry, self.cursor, self.retry_at)
+        return replace(
+            self, matrix=matrix, items=items, by_key=by_key, outside_matrix=outside, items_size=size, first_expiry=expiry
+        )
 
 
 def _size(item: Listed) -> int:

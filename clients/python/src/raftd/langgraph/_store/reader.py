@@ -93,21 +93,25 @@ class Reader:
         return entries
 
     def _current(self, prefix: str, known: Listing | None, empty: Matrix | None) -> Steps[Listing]:
+        processes = known.processes if known else frozenset()
         if known and known.cursor:
             changes = yield from read_changes(prefix, SCAN_PAGE, known.cursor)
-            if changes.cursor:
+            if changes.cursor and changes.processes <= processes:
                 updates = yield from self._parsed(known, changes.entries)
                 return (yield from replace(known, cursor=changes.cursor).updated(updates))
+            processes |= changes.processes
             if changes.code in ("other_cluster", "never_reached"):
                 known = None
         cursor = None
         retry_at = known.retry_at if known else 0.0
         if monotonic() >= retry_at:
             # It precedes the listing, so that the next search sees what is written between two pages.
-            cursor = (yield from read_changes(prefix, SCAN_PAGE)).cursor
+            start = yield from read_changes(prefix, SCAN_PAGE)
+            cursor, processes = start.cursor, processes | start.processes
             retry_at = 0.0 if cursor else monotonic() + RETRY_SECONDS
         listing = (yield from self._relisted(prefix, known)) if known else None
-        return replace(listing or (yield from self._scan(prefix, Listing(empty))), cursor=cursor, retry_at=retry_at)
+        listing = listing or (yield from self._scan(prefix, Listing(empty)))
+        return replace(listing, cursor=cursor, processes=processes, retry_at=retry_at)
 
     def _scan(self, prefix: str, empty: Listing) -> Steps[Listing]:
         updates: Updates = {}
