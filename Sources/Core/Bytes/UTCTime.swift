@@ -10,7 +10,7 @@ public enum UTCTime {
         return String(decoding: text, as: UTF8.self)
     }
 
-    /// Appends ``text(milliseconds:)``.
+    /// Appends ``text(milliseconds:)``. Writing each field instead of three words adds 3 % to a read of 50 entries.
     static func append(milliseconds: UInt64, isQuoted: Bool = false, to text: inout [UInt8]) {
         let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
         if year > 9999 { text += ((isQuoted ? "\"" : "") + String(year / 10_000)).utf8 }

@@ -202,7 +202,7 @@ public final class PathPattern: Sendable, ExpressibleByStringLiteral {
     /// The variable part of the path, still percent-encoded; `nil` if the query has it.
     /// - Precondition: the request's path matches.
     func chosenPart(of request: HTTPRequest) -> ArraySlice<UInt8>? {
-        part == .segment && isNamed(in: request) ? nil : request.path.dropFirst(head.count).dropLast(tail.count)
+        request.path.count < head.count + tail.count ? nil : request.path.dropFirst(head.count).dropLast(tail.count)
     }
 
     private func isNamed(in request: HTTPRequest) -> Bool {
