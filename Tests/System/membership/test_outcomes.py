@@ -9,6 +9,7 @@ import time
 from contextlib import contextmanager
 
 import pytest
+from testbed.proxy import Fault, Proxy
 from testbed.support.callers import peer, refusal
 from testbed.support.commands import output_of, run
 from testbed.support.nodes import STEADY
@@ -153,3 +154,11 @@ def test_raftctl_reports_an_unknown_outcome_while_a_request_is_unanswered(progra
         status, output = run(programs.raftctl, "leave", other.node_id, "--endpoints", endpoints)
     assert status == 75 and "no majority would be left" in output, output
     assert_unchanged(cluster, entry, before)
+
+
+def test_raftctl_removes_a_member_over_a_slow_link(programs, cluster):
+    """Each connection needs longer than a node gets for its status in a search."""
+    leader, _, other = roles(cluster)
+    with Proxy(leader.cluster_port, lambda: Fault(lambda: time.sleep(1.2), direction="response")) as slow:
+        output_of(programs.raftctl, "leave", other.node_id, "--endpoints", slow.address, "--timeout", 20)
+    assert other.node_id not in leader.status()["peer_addrs"]
