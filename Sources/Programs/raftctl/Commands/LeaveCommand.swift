@@ -35,8 +35,17 @@ struct LeaveCommand: ClusterCommand {
 
     /// The status that decides which member is meant; `nil` if the nodes do not reveal one.
     private func members(on client: ClusterClient) throws(ToolFailure) -> NodeStatus? {
+        switch client.nodes.firstStatus(from: client.endpoints, where: { $0.leaderID != nil }) {
+        case .success(let status):
+            // discarded: the leave needs no route to the leader's address
+            return (try? client.leaderStatus(startingAt: status)) ?? status
+        case .failure(let failure):
+            guard failure.status == ToolExit.unavailable else { return nil }
+        }
+        // That lookup gives a node one second, which a slow link exceeds. A request has the whole timeout.
         do throws(ToolFailure) {
-            return try client.leaderStatus()
+            let request = HTTPClientRequest(.get, "/raft/status")
+            return NodeStatus(.success(try client.send(request, to: .cluster, effect: .none)))
         } catch {
             if error.status == ToolExit.unavailable { throw error }
             return nil

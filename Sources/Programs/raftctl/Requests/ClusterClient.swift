@@ -190,8 +190,9 @@ extension ClusterClient {
 
     /// The status of the leader if it answers, else of a node that knows one, else of any.
     /// - Throws: exit 69 if no node answers in time.
-    func leaderStatus() throws(ToolFailure) -> NodeStatus {
-        let status = try status()
+    /// - Parameter known: the status of any node, if the caller has one.
+    func leaderStatus(startingAt known: NodeStatus? = nil) throws(ToolFailure) -> NodeStatus {
+        let status = if let known { known } else { try status() }
         guard let leader = status.leaderID, leader != status.nodeID, !nodes.access.hasOperatorToken,
             let address = status.memberEndpoints.first(where: { $0.id == leader }),
             case .success(let answer) = nodes.firstStatus(
