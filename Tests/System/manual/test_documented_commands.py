@@ -202,7 +202,7 @@ def test_the_operations_pages_show_real_output(machines, spawn, tmp_path, monkey
 
 @pytest.mark.extended
 def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, monkeypatch):
-    hold, status, finish = manual.blocks("docs/reference/cluster.md")
+    _, _, hold, status, finish = manual.blocks("docs/operations/upgrade.md")
 
     def restart_after(commands):
         """Gives the nodes the variables of the unit's drop-in files, as systemd does."""

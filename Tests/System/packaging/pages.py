@@ -116,6 +116,7 @@ def install_and_operate(machines: Machines) -> None:
     install(machines)
     type_on_all(machines, "apt-get install --yes curl")
     follow_page(machines, "install.md", INSTALLATION)
+    follow(machines, blocks(sections("upgrade.md")["Upgrade a cluster"]))
     follow_page(machines, "configuration.md")
     follow_page(machines, "security.md", SECURING)
     # A run between two commands would change what they print.
@@ -128,7 +129,8 @@ def install_and_operate(machines: Machines) -> None:
     follow(machines, step("Readiness"))
     type_on_all(machines, f"{HAS_DATA}\n{NEEDS_TOKEN}")
     lose_the_majority(machines)
-    machines["db3"].type("cp -r /packages/1 old\n" + manual.blocks("docs/operations/rollback.md")[-1])
+    ((_, roll_back),) = blocks(sections("upgrade.md")["Roll back"])
+    machines["db3"].type(f"cp -r /packages/1 old\n{roll_back}")
 
 
 def lose_the_majority(machines: Machines) -> None:
