@@ -99,14 +99,24 @@ def _content(message: JSON) -> str:
     return ", ".join(dict.fromkeys(forms))
 
 
-def _parameters(openapi: JSON, place: str) -> dict[str, list[JSON]]:
-    """All uses of each parameter, sorted by name."""
-    found: dict[str, list[JSON]] = {}
-    for operation in operations_in(openapi).values():
+def _meanings(openapi: JSON, place: str) -> list[tuple[str, str, str]]:
+    """The name, type and description of each meaning of each parameter, sorted by name.
+
+    If a parameter has several meanings, each names its routes. The most common one is last.
+    """
+    found: dict[str, dict[tuple[str, str], list[str]]] = {}
+    for request, operation in operations_in(openapi).items():
         for parameter in operation["parameters"]:
             if parameter["in"] == place:
-                found.setdefault(parameter["name"], []).append(parameter)
-    return dict(sorted(found.items()))
+                meaning = (type_of(parameter["schema"]) if place == "query" else "", prose(parameter["description"]))
+                found.setdefault(parameter["name"], {}).setdefault(meaning, []).append(request)
+    rows = []
+    for name, meanings in sorted(found.items()):
+        *rare, (common, requests) = sorted(meanings.items(), key=lambda item: len(item[1]))
+        rows += [(f"`{name}` in {codes(routes)}", *meaning) for meaning, routes in rare]
+        where = f" in {codes(requests)}" if len(requests) == 1 else " in other routes"
+        rows.append((f"`{name}`{where if rare else ''}", *common))
+    return rows
 
 
 def _descriptions(uses: list[JSON]) -> str:
@@ -114,15 +124,11 @@ def _descriptions(uses: list[JSON]) -> str:
 
 
 def parameter_table(openapi: JSON) -> str:
-    rows = [
-        [f"`{name}`", "<br>".join(dict.fromkeys(type_of(use["schema"]) for use in uses)), _descriptions(uses)]
-        for name, uses in _parameters(openapi, "query").items()
-    ]
-    return table(["Parameter", "Type", "Description"], rows)
+    return table(["Parameter", "Type", "Description"], [list(row) for row in _meanings(openapi, "query")])
 
 
 def header_table(openapi: JSON) -> str:
-    rows = [[f"`{name}`", _descriptions(uses)] for name, uses in _parameters(openapi, "header").items()]
+    rows = [[name, description] for name, _, description in _meanings(openapi, "header")]
     return table(["Header", "Description"], rows)
 
 
