@@ -63,9 +63,10 @@ def test_background_jobs_end_with_their_shell(spawn):
 
 
 def test_the_cluster_of_the_readme_stores_conversations(patient, spawn, tmp_path):
-    start, tests, _ = manual.blocks("README.md")
+    start, keys, tests, _ = manual.blocks("README.md")
     assert tests == "scripts/test\n"
     base = start_cluster(spawn, start.strip(), tmp_path)
+    type_in(tmp_path, on_ports(base, keys))
     for page in ("docs/agents/building-agents.md", "docs/reference/session-logs.md"):
         (commands,) = manual.blocks(page)
         type_in(tmp_path, on_ports(base, commands))

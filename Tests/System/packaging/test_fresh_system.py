@@ -33,7 +33,7 @@ pytestmark = [pytest.mark.debian(*systems.TOOLS), pytest.mark.root, pytest.mark.
 
 
 def run_readme(system):
-    cluster, test, example = manual.blocks("README.md")
+    cluster, _, test, example = manual.blocks("README.md")
     port = free_base(sorted({1, 2, 3, 1001, 1002, 1003, *manual.PORTS}))
     (system.root / "sources/example").write_text(f"{manual.PRELUDE}\n{manual.checked(manual.on_ports(port, example))}")
     system.run(COMMANDS.format(cluster=cluster.strip(), test=test.strip(), port=port))

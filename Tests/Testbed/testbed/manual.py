@@ -58,7 +58,7 @@ def _word_pattern(word: str, previous: str) -> str:
             return f"({'|'.join(words)})"
     literal = re.sub(r"[.()[{|*+?^$\\]", r"\\\g<0>", word)
     if not previous[-1:].isdigit():
-        return literal
+        return re.sub(r'(?<=":)\d+', "[0-9]+", literal)
     if unit := re.match(rf"({UNITS})\b", literal):
         return f"({UNITS}){literal[unit.end() :]}"
     return re.sub(r"^([a-z]+?)s?\b", r"\1s?", literal)
