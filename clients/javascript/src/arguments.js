@@ -167,7 +167,6 @@ export const OPTIONS = {
   leaseTtl: JSON_SECONDS,
   interval: JSON_SECONDS,
   timeout: SECONDS,
-  job: nullable(["the result of queue.job(data)", (value) => typeof value._writes === "function"]),
   delay: JSON_SECONDS,
   backoff: JSON_SECONDS,
   grace: JSON_SECONDS,

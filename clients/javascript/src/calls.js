@@ -31,7 +31,7 @@ const lock = (...names) => ({ ...basicWrite(...names), ...LOCK });
 /** @type {(call: Call) => Call} */
 const ofExisting = (call) => ({ ...call, neverCreates: true });
 /** @type {(call: Call) => Call} */
-const withKeys = (call) => ({ ...call, types: { keys: KEY_WRITES } });
+const withKeys = (call) => ({ ...call, types: { ...call.types, keys: KEY_WRITES } });
 
 /** @type {import("./arguments.js").Type} */
 const CHECKED_BY_CALL = ["any value", () => true];
@@ -88,6 +88,7 @@ export const CALLS = {
 
   "Reply.start": withKeys({
     names: ["append", ...LOG_CHANGES, "job", "keepPartial", "timeout", "logTtl"],
+    types: { job: CHECKED_BY_CALL },
     isWrite: true,
   }),
   "Reply.events": { ...read("duration", "format"), types: { format: CHECKED_BY_CALL } },

@@ -3,7 +3,7 @@
 import { check, FUNCTION, guardOf, REASON, rejectOptions, TEXT } from "./arguments.js";
 import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
-import { checkOptions, takeNoOptions } from "./options.js";
+import { checkOptions, takeNoOptions, warnOnce } from "./options.js";
 import { ReplyEvents } from "./reply-events.js";
 import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
 import { closeReason, MESSAGE_ID, pointerOf, publicReason, ReplyLog, textOf } from "./reply-log.js";
@@ -74,7 +74,10 @@ export class Reply {
     if (!(timeout > 0)) throw new RangeError(`timeout must be more than 0, not ${timeout}`);
     if (!this.#log.storesMessage && !((ttl ?? 1) >= 1)) throw new RangeError(`ttl must be at least 1, not ${ttl}`);
     const state = { timeout: Math.min(Number(timeout), logTtl), keep_partial: keepPartial };
-    await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), options.job);
+    // Shared options may have a program's own member `job`.
+    const job = typeof options.job?._writes === "function" ? options.job : null;
+    if (options.job && !job) warnOnce("Reply.start ignores the option job: it is not the result of queue.job(data)");
+    await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), job);
   }
 
   /**

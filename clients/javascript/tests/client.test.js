@@ -282,6 +282,18 @@ test("a lock only warns of the conditions that are meant for the writes under it
   await assert.rejects(client.purge({ dryRun: true }), /no dry run/);
 });
 
+test("a reply only warns of a program's own member `job`", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  for (const [id, job] of ["nightly", { chat: 1 }].entries()) {
+    const reply = client.session("own job").reply(`r${id}`);
+    await reply.start({ append: [{ data: "Hi" }], job });
+    await reply.run(() => reply.write("Hello"));
+    assert.equal((await reply.read()).status, "complete");
+  }
+  assert.equal(mock.calls.length, 1);
+  assert.match(mock.calls[0].arguments[0], /Reply.start ignores the option job: .* queue.job/);
+});
+
 test("one object can have the revisions of a key and a log", async (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => {});
   const log = client.session("both");

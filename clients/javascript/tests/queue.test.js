@@ -70,7 +70,6 @@ test("bad input changes nothing", async () => {
     () => queue.add(1, { ifRevision: 0 }),
     () => queue.remove(""),
     () => client.session(queue.name).reply("r").start({ job: queue.job(1), logTtl: 0.5 }),
-    () => client.session(queue.name).reply("r").start({ job: { chat: 1 } }),
   ];
   const isRejection = (error) => [TypeError, RangeError, InvalidRequest].some((kind) => error instanceof kind);
   for (const call of calls) await assert.rejects(async () => await call(), isRejection);
