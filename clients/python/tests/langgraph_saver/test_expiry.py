@@ -104,6 +104,17 @@ def test_without_refreshes_an_item_expires_on_time(clock):
     assert store.get(NOTES, "a") is None
 
 
+def test_an_explicit_refresh_is_exact_if_reads_do_not_refresh(clock):
+    store = RaftdStore(MemoryClient(), ttl={"default_ttl": 100, "refresh_on_read": False})
+    store.put(NOTES, "a", {})
+    clock.minutes = 50
+    store.get(NOTES, "a", refresh_ttl=True)
+    clock.minutes = 149.99
+    assert store.get(NOTES, "a")
+    clock.minutes = 150.01
+    assert store.get(NOTES, "a") is None
+
+
 def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):
     store = RaftdStore(client := MemoryClient(), ttl={"default_ttl": 10})
     for key in "abc":

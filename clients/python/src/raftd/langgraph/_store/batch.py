@@ -240,13 +240,14 @@ class Batch:
 
     def _renew(self, items: Iterable[StoredItem]) -> Steps[None]:
         """Whoever has changed an item meanwhile has renewed it, or deleted it."""
-        due = [item for item in items if item.renewed(self.now)]
+        margin = TTL_MARGIN if self.refreshes_on_read else 0
+        due = [item for item in items if item.renewed(self.now, margin)]
         complete = [item for item in due if not item.is_stripped]
         keys = [item.key for item in due if item.is_stripped]
         for start in range(0, len(keys), LARGEST_TRANSACTION):
             entries = yield from self.reader.entries(keys[start : start + LARGEST_TRANSACTION])
             complete += map(StoredItem.read, filter(None, entries))
-        renewed = filter(None, (item.renewed(self.now) for item in complete))
+        renewed = filter(None, (item.renewed(self.now, margin) for item in complete))
         changes = [Change([Put(item.key, bytes(item))], [RevisionIs(item.key, item.revision)]) for item in renewed]
         if changes:
             others = f" and {len(changes) - 1} more" if len(changes) > 1 else ""

@@ -136,12 +136,12 @@ class StoredItem:
             return self
         return StoredItem(self.key, self.header, self.body[size:], self.revision, self.file, is_stripped=True)
 
-    def renewed(self, now: float) -> "StoredItem | None":
-        """The item with its TTL and the margin ahead. None if it still has its whole TTL."""
+    def renewed(self, now: float, margin: float) -> "StoredItem | None":
+        """The item with its TTL and that part of it ahead. None if it still has its whole TTL."""
         ttl, expiry = self.header.ttl, self.header.expiry
         if ttl is None or expiry is None or now + ttl <= expiry:
             return None
-        return replace(self, header=replace(self.header, expiry=now + ttl * (1 + TTL_MARGIN)))
+        return replace(self, header=replace(self.header, expiry=now + ttl * (1 + margin)))
 
     def succeeding(self, old: "StoredItem") -> "StoredItem":
         """The item as an update of another: it keeps the time and the order of that one's creation."""
