@@ -1,13 +1,16 @@
 """Outside `stream_reply`, the files that a run writes depend on its lease too."""
 
 import asyncio
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, nullcontext, suppress
 from contextvars import Context, ContextVar, copy_context
 from uuid import uuid4
 
 import pytest
+from google.adk.runners import Runner
+from google.genai.types import Content, Part
 from langchain_core.runnables.config import var_child_runnable_config
 from langgraph.graph import START, MessagesState, StateGraph
+from langgraph.types import Command, interrupt
 from raftd import AsyncClient, Client, LeaseLost
 from raftd import _leases as leases
 from raftd.google_adk import RaftdArtifactService, RaftdSessionService
@@ -15,6 +18,7 @@ from raftd.langgraph import RaftdSaver, RaftdStore
 from replies import LONG
 
 from .adk import CHAT, in_loop
+from .test_adk_replies import agent, call
 from .test_file_fences import SlowTool
 from .test_users import token_for
 
@@ -98,6 +102,64 @@ def test_the_background_work_of_a_finished_graph_is_stored(node, given, inherits
         assert store.get(folder, "memory")
 
 
+@pytest.mark.parametrize("end", ["return", "interrupt", "error"])
+@pytest.mark.parametrize(("durability", "is_nested"), [("async", False), ("exit", False), ("sync", True)])
+@pytest.mark.parametrize("is_awaited", [False, True])
+def test_an_error_after_the_graph_spares_its_background_work(node, end, durability, is_nested, is_awaited):
+    def work(_):
+        contexts.append(copy_context())
+        if end == "interrupt":
+            interrupt("Continue?")
+        if end == "error":
+            raise ConnectionError
+
+    folder, contexts = (uuid4().hex,), []
+    with Client(node.url, timeout=50) as client:
+        store = RaftdStore(client)
+        with suppress(ConnectionError), client.lease(uuid4().hex, ttl=LONG) as lease:
+            graph = graph_with(work, RaftdSaver(client, lease=lease), is_nested)
+            if is_awaited:
+                asyncio.run(graph.ainvoke(INPUT, new_thread(), durability=durability))
+            else:
+                graph.invoke(INPUT, new_thread(), durability=durability)
+            raise ConnectionError
+        with pytest.raises(LeaseLost) if end == "error" else nullcontext():
+            contexts[0].run(store.put, folder, "memory", {})
+        assert bool(store.get(folder, "memory")) == (end != "error")
+
+
+def test_a_node_that_fails_after_its_pause_is_fenced(node):
+    def work(_):
+        interrupt("Continue?")
+        contexts.append(copy_context())
+        raise ConnectionError
+
+    thread, contexts = new_thread(), []
+    with Client(node.url, timeout=50) as client:
+        with suppress(ConnectionError), client.lease(uuid4().hex, ttl=LONG) as lease:
+            for input in INPUT, Command(resume="yes"):
+                graph_with(work, RaftdSaver(client, lease=lease)).invoke(input, thread)
+        with pytest.raises(LeaseLost):
+            contexts[0].run(RaftdStore(client).put, (uuid4().hex,), "report", {})
+
+
+def test_a_node_that_the_next_holder_has_finished_stays_fenced(node):
+    def work(_):
+        contexts.append(copy_context())
+        if len(contexts) == 1:
+            raise ConnectionError
+
+    held, thread, contexts = ContextVar("held"), new_thread(), []
+    with Client(node.url, timeout=50) as client:
+        graph = graph_with(work, RaftdSaver(client, lease=lambda _: held.get()))
+        for input in INPUT, None:
+            with suppress(ConnectionError), client.lease("resumed", ttl=LONG) as lease:
+                held.set(lease)
+                graph.invoke(input, thread)
+        with pytest.raises(LeaseLost):
+            contexts[0].run(RaftdStore(client).put, (uuid4().hex,), "report", {})
+
+
 @in_loop
 async def test_a_tool_of_a_graph_may_switch_to_a_token_without_the_lease(closed):
     async def work(_):
@@ -138,6 +200,43 @@ async def test_a_late_artifact_is_stored_only_if_its_holder_has_finished(node, e
         may_save.set()
         [outcome] = await asyncio.gather(saving, return_exceptions=True)
         assert outcome == 0 if end == "finished" else isinstance(outcome, LeaseLost)
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+@in_loop
+async def test_an_error_after_the_agents_answer_spares_its_background_work(node, is_cancelled):
+    async def save():
+        await may_save.wait()
+        return await artifacts.save_artifact(**CHAT, filename="report", artifact={"text": "late"})
+
+    async def report():
+        saving.set_result(asyncio.create_task(save()))
+        if is_cancelled:
+            await asyncio.Event().wait()
+        return "started"
+
+    async def job():
+        async with RaftdSessionService(client, prefix=prefix).exclusive(**CHAT, lease_ttl=LONG) as held:
+            root = agent("Hello", call("report"), "Done", tools=[report])
+            runner = Runner(app_name="app", agent=root, session_service=held, auto_create_session=True)
+            for text in "Hello", "Write.":
+                message = Content(role="user", parts=[Part(text=text)])
+                async for _ in runner.run_async(user_id="user", session_id="chat", new_message=message):
+                    pass
+            raise ConnectionError
+
+    saving, may_save, prefix = asyncio.Future(), asyncio.Event(), f"{uuid4()}/"
+    async with AsyncClient(node.url, timeout=50) as client:
+        artifacts = RaftdArtifactService(client, prefix=prefix)
+        running = asyncio.create_task(job())
+        await saving
+        if is_cancelled:
+            running.cancel()
+        with pytest.raises(asyncio.CancelledError if is_cancelled else ConnectionError):
+            await running
+        may_save.set()
+        [outcome] = await asyncio.gather(saving.result(), return_exceptions=True)
+        assert isinstance(outcome, LeaseLost) if is_cancelled else outcome == 0
 
 
 @in_loop

@@ -19,11 +19,19 @@ _current: ContextVar["Fence | None"] = ContextVar("raftd_fence", default=None)
 class Fence:
     """The lease of one run. It is lifted when the run finishes, so that its background work is still stored."""
 
-    def __init__(self, lease: Lease | str, cluster: Cluster, follows_holder: bool = False):
-        """`follows_holder` is for a run that reports no end. It has finished once the holder of the Lease has."""
+    def __init__(
+        self,
+        lease: Lease | str,
+        cluster: Cluster,
+        follows_holder: bool = False,
+        has_finished: Callable[[], bool] = lambda: False,
+    ):
+        """`follows_holder` is for a run that reports no end. It has finished once the holder of the Lease has, or
+        `has_finished` says so."""
         # Only the cluster judges a claim. A Lease that is rejected after its release would count as lost.
         self._claim = lease if isinstance(lease, str) else lease.claim
         self._followed = lease if follows_holder and isinstance(lease, Lease) else None
+        self._has_finished = has_finished
         self._cluster = cluster
         # A tool may create a fence that follows its holder, so the run's token is unknown.
         self._token = None if follows_holder else cluster.access.fingerprint
@@ -32,7 +40,8 @@ class Fence:
     @property
     def is_lifted(self) -> bool:
         lease = self._followed
-        return self._is_lifted or (lease is not None and (lease._has_finished or lease._has_ended))
+        has_holder_finished = lease is not None and (lease._has_finished or lease._has_ended)
+        return self._is_lifted or has_holder_finished or self._has_finished()
 
     def lift(self) -> None:
         self._is_lifted = True

@@ -25,6 +25,7 @@ from . import _events, _input, _state
 from ._appender import Appender, not_found
 from ._internals import set_marker
 from ._limits import with_advice
+from ._replay import is_interruption
 
 
 class RaftdSessionService(GuardedAdapter, BaseSessionService):
@@ -38,6 +39,8 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
     ):
         self._conversations = Conversations(client, prefix, ttl, lease)
         self._appender = Appender()
+        self._has_answered: dict[str | None, bool] = {}
+        """Within `exclusive`, by branch: whether the agents' last stored event is a final response."""
 
     @property
     def lease(self) -> Lease | None:
@@ -75,8 +78,14 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
         async with holding as held:
             service = copy(self)
             service._conversations = held
+            service._has_answered = {}
             with fencing(held.held, held.client._transport.cluster, follows_holder=True):
-                yield service
+                try:
+                    yield service
+                finally:
+                    # An exception after the agents' answer does not cancel their background work.
+                    if held.held and service._has_answered and all(service._has_answered.values()):
+                        held.held._has_finished = True
 
     async def create_session(
         self, *, app_name: str, user_id: str, state: dict[str, Any] | None = None, session_id: str | None = None
@@ -156,6 +165,8 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
             async with self._conversations.turn(log.name):
                 for event in await self._appender.append(self._conversations, log, session, complete):
                     await super().append_event(session, event)
+                    if self._conversations.held and event.author != "user" and event.content:
+                        self._has_answered[event.branch] = event.is_final_response() and not is_interruption(event)
         return list(events)
 
     def _log(self, app_name: str, user_id: str, session_id: str) -> Conversation:

@@ -31,6 +31,7 @@ from ._log.ownership import ForeignLog
 from ._log.sizes import Sizes
 from ._migration import migrate, threads_on_keys
 from ._replies import GUARD, guarded_settings
+from ._results import has_result, note_checkpoint, note_task
 from ._runner import Runner
 from ._steps import PART_SIZE, Steps
 from ._sweeper import Sweeper, seconds
@@ -162,7 +163,10 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     ) -> RunnableConfig:
         lease = self._begin_write(config)
         metadata = get_checkpoint_metadata(config, metadata)
-        return self._runner.run(self._threads.put(self.serde, lease, config, checkpoint, metadata, new_versions), lease)
+        steps = self._threads.put(self.serde, lease, config, checkpoint, metadata, new_versions)
+        stored = self._runner.run(steps, lease)
+        note_checkpoint(lease, stored)
+        return stored
 
     async def aput(
         self,
@@ -174,19 +178,23 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         lease = self._begin_write(config)
         metadata = get_checkpoint_metadata(config, metadata)
         steps = self._threads.put(self.serde, lease, config, checkpoint, metadata, new_versions)
-        return await self._runner.arun(steps, lease)
+        stored = await self._runner.arun(steps, lease)
+        note_checkpoint(lease, stored)
+        return stored
 
     def put_writes(
         self, config: RunnableConfig, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = ""
     ) -> None:
         lease = self._begin_write(config)
         self._runner.run(self._threads.put_writes(self.serde, lease, config, writes, task_id, task_path), lease)
+        note_task(lease, config, task_id, writes)
 
     async def aput_writes(
         self, config: RunnableConfig, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = ""
     ) -> None:
         lease = self._begin_write(config)
         await self._runner.arun(self._threads.put_writes(self.serde, lease, config, writes, task_id, task_path), lease)
+        note_task(lease, config, task_id, writes)
 
     def copy_thread(self, source_thread_id: str, target_thread_id: str) -> None:
         target = str(target_thread_id)
@@ -317,7 +325,9 @@ def fence_of_graph(cluster: Cluster) -> Fence | None:
     except Exception:
         # The lease= function need not work for the background work of a finished run.
         return None
-    return Fence(lease, cluster, follows_holder=True) if isinstance(lease, Lease) and not lease._is_elsewhere else None
+    if not isinstance(lease, Lease) or lease._is_elsewhere:
+        return None
+    return Fence(lease, cluster, follows_holder=True, has_finished=partial(has_result, lease, settings))
 
 
 def nothing_to_resume(thread: str) -> NotFound:
