@@ -2,15 +2,17 @@
 
 import asyncio
 import threading
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import suppress
 from contextvars import ContextVar
+from multiprocessing import get_context
 from uuid import uuid4
 
 import pytest
 from langgraph.config import get_store
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.store.base import PutOp
-from raftd import AsyncClient, LeaseLost, ReplyEnded
+from raftd import AsyncClient, Client, Forbidden, LeaseLost, ReplyEnded
 from raftd.google_adk import RaftdArtifactService
 from raftd.langgraph import RaftdSaver, RaftdStore, stream_reply, thread_replies
 from replies import LONG
@@ -23,7 +25,7 @@ from .test_users import token_for
 FOLDER = ("ada", "files")
 
 
-async def job(client, node, store=None, stops_at=None, has_lease=True, thread=None):
+async def job(client, node, store=None, stops_at=None, has_lease=True, thread=None, holder=None):
     """Runs a graph with this one node, and stops its reply once the event `stops_at` is set."""
     thread = thread or uuid4().hex
     graph = StateGraph(MessagesState).add_node("work", node).add_edge(START, "work")
@@ -31,8 +33,8 @@ async def job(client, node, store=None, stops_at=None, has_lease=True, thread=No
     await reply.start(append=["Write."])
 
     async def run():
-        async with reply, client.lease(f"langgraph/{thread}", ttl=LONG) as lease:
-            compiled = graph.compile(RaftdSaver(client), store=store)
+        async with reply, (holder or client).lease(f"langgraph/{thread}", ttl=LONG) as lease:
+            compiled = graph.compile(RaftdSaver(holder or client), store=store)
             config = {"configurable": {"thread_id": thread}}
             await stream_reply(reply, compiled, None, config, lease=lease if has_lease else None)
 
@@ -151,6 +153,42 @@ async def test_a_tool_may_switch_to_a_token_without_the_lease(closed):
     async with AsyncClient(*closed.urls, token=token.get, authority=closed.authority, timeout=50) as client:
         await job(client, work)
         assert await RaftdStore(client).aget(("switched",), "report")
+
+
+@in_loop
+async def test_only_an_explicit_fence_needs_a_rule_for_the_lease(closed):
+    def client_with(*rules):
+        return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
+
+    async def work(_):
+        await store.aput(("narrow",), "report", {})
+
+    rules = ["kv/langgraph/*", "sessions/langgraph/*", "leases/langgraph/narrow/*"]
+    async with client_with(*rules) as client, client_with("*") as holder:
+        store = RaftdStore(client)
+        await job(client, work, thread="narrow", holder=holder)
+        assert await store.aget(("narrow",), "report")
+        async with holder.lease("other", ttl=LONG) as lease:
+            with pytest.raises(Forbidden), store.fenced(lease):
+                await work(None)
+
+
+def put_report(url, folder):
+    with Client(url, timeout=50) as client:
+        RaftdStore(client).put(folder, "report", {})
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+@in_loop
+async def test_a_process_that_a_finished_run_has_forked_is_not_fenced(node):
+    def work(_):
+        pool.submit(put_report, node.url, (uuid4().hex,)).result()
+
+    with ProcessPoolExecutor(1, get_context("fork")) as pool:
+        async with AsyncClient(node.url, timeout=50) as client:
+            await job(client, work)
+            pool.submit(put_report, node.url, folder := (uuid4().hex,)).result()
+            assert await RaftdStore(client).aget(folder, "report")
 
 
 @pytest.mark.parametrize("is_stopped", [True, False])

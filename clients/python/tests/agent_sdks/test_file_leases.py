@@ -17,7 +17,7 @@ from raftd.google_adk import RaftdArtifactService, RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
 from replies import LONG
 
-from .adk import CHAT, in_loop
+from .adk import CHAT, USER, in_loop
 from .test_adk_replies import agent, call
 from .test_file_fences import SlowTool
 from .test_users import token_for
@@ -249,4 +249,19 @@ async def test_the_reader_of_an_abandoned_generator_is_not_fenced(node):
     async with AsyncClient(node.url, timeout=50) as client:
         await anext(stream := events())
         await asyncio.ensure_future(stream.aclose())
+        await RaftdArtifactService(client, prefix=prefix).save_artifact(**CHAT, filename="a", artifact={"text": "a"})
+
+
+@in_loop
+async def test_the_reader_of_interleaved_generators_is_not_fenced(node):
+    async def events(session_id):
+        async with RaftdSessionService(client, prefix=prefix).exclusive(**USER, session_id=session_id, lease_ttl=LONG):
+            yield
+
+    prefix = f"{uuid4()}/"
+    async with AsyncClient(node.url, timeout=50) as client:
+        await anext(first := events("first"))
+        await anext(second := events("second"))
+        await first.aclose()
+        await anext(second, None)
         await RaftdArtifactService(client, prefix=prefix).save_artifact(**CHAT, filename="a", artifact={"text": "a"})

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from os import getpid
 from typing import Any, TypeVar
 
 from .._cluster import Cluster
@@ -25,16 +26,17 @@ class Fence:
         cluster: Cluster,
         follows_holder: bool = False,
         has_finished: Callable[[], bool] = lambda: False,
+        is_explicit: bool = False,
     ):
         """`follows_holder` is for a run that reports no end. It has finished once the holder of the Lease has, or
-        `has_finished` says so."""
+        `has_finished` says so. Unless it `is_explicit`, a token without a rule for the lease writes without it."""
         # Only the cluster judges a claim. A Lease that is rejected after its release would count as lost.
         self._claim = lease if isinstance(lease, str) else lease.claim
         self._followed = lease if follows_holder and isinstance(lease, Lease) else None
         self._has_finished = has_finished
         self._cluster = cluster
-        # A tool may create a fence that follows its holder, so the run's token is unknown.
-        self._token = None if follows_holder else cluster.access.fingerprint
+        self._token = cluster.access.fingerprint if is_explicit else None
+        self._process = getpid()
         self._is_lifted = False
 
     @property
@@ -48,9 +50,10 @@ class Fence:
 
     @staticmethod
     def of(cluster: Cluster) -> "Fence | None":
-        """That of the calling run. A client with another token or cluster may be unable to use the lease."""
+        """That of the calling run. A client with another token or cluster may be unable to use the lease.
+        A forked process would never learn that the run has finished."""
         fence = _current.get()
-        return fence if fence and cluster.has_access_of(fence._cluster) else None
+        return fence if fence and fence._process == getpid() and cluster.has_access_of(fence._cluster) else None
 
     def write(
         self, call: Call[T], send: Callable[[Call[T]], Generator[Call[Any], Any, U]]
@@ -65,19 +68,24 @@ class Fence:
                     raise
             except Forbidden:
                 # A tool may have switched to a token without a rule for the lease.
-                if self._cluster.access.fingerprint == self._token:
+                if self._token is not None and self._cluster.access.fingerprint == self._token:
                     raise
         return (yield from send(call))
 
 
 @contextmanager
-def fencing(lease: Lease | str | None, cluster: Cluster, follows_holder: bool = False) -> Iterator[None]:
+def fencing(
+    lease: Lease | str | None, cluster: Cluster, follows_holder: bool = False, is_explicit: bool = False
+) -> Iterator[None]:
     """Covers the block, and the tasks and threads that copy its context. After an exception they stay fenced."""
-    fence = Fence(lease, cluster, follows_holder) if lease else None
+    fence = Fence(lease, cluster, follows_holder, is_explicit=is_explicit) if lease else None
     outer = _current.set(fence)
     try:
         yield
     finally:
+        # With interleaved generators, the end of a later block makes this fence the current one again.
+        if fence and _current.get() is not fence:
+            fence.lift()
         try:
             _current.reset(outer)
         except ValueError:

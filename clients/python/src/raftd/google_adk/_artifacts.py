@@ -58,7 +58,7 @@ class RaftdArtifactService(BaseArtifactService):
     def fenced(self, lease: Lease | str) -> AbstractContextManager[None]:
         """Makes the saves and deletions of a `with` block, and of the tasks that it starts, depend on this lease or
         claim. That ends if the block ends without an exception."""
-        return fencing(lease, self._chats.client._transport.cluster)
+        return fencing(lease, self._chats.client._transport.cluster, is_explicit=True)
 
     async def save_artifact(
         self,

@@ -92,7 +92,7 @@ class RaftdStore(BaseStore):
     def fenced(self, lease: Lease | str) -> AbstractContextManager[None]:
         """Makes the puts and deletions of a `with` block, and of the tasks that it starts, depend on this lease or
         claim. That ends if the block ends without an exception."""
-        return fencing(lease, self._runner.cluster)
+        return fencing(lease, self._runner.cluster, is_explicit=True)
 
     def sweep_ttl(self, *, erase: bool = False) -> int:
         """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
