@@ -252,6 +252,21 @@ async def test_a_sweep_erases_an_upload_that_was_cancelled_at_any_request(url, m
 
 
 @in_loop
+async def test_a_put_succeeds_although_a_sweep_follows_each_of_its_requests(url, monkeypatch):
+    async def sweep_after(call, *arguments):
+        result = await send(call, *arguments)
+        await RaftdStore(other).asweep_ttl()
+        return result
+
+    async with AsyncClient(url, timeout=50) as client, AsyncClient(url, timeout=50) as other:
+        send = client._transport.call
+        monkeypatch.setattr(client._transport, "call", sweep_after)
+        await ITEMS.save(RaftdStore(client), "ada", "scan", LARGE)
+        assert await ITEMS.load(RaftdStore(other), "ada", "scan") == LARGE
+        assert len(await heaps(other)) == 1
+
+
+@in_loop
 async def test_a_sweep_names_an_upload_whose_writer_would_not_retry(url, caplog):
     name = "ada/!scan/@file-" + "0" * 32
     async with AsyncClient(url, timeout=50) as client:

@@ -104,15 +104,17 @@ class Files:
     uploads: str
     fence: Fence | None = None
     """Uploads and commits depend on it. Garbage is freed without it."""
+    is_closable: bool = False
+    """Whether uploads are marked CLOSABLE."""
 
     def within(self, prefix: str) -> "Files":
-        return Files(self.records + prefix, self.uploads + prefix, self.fence)
+        return replace(self, records=self.records + prefix, uploads=self.uploads + prefix)
 
     def in_run(self, cluster: Cluster) -> "Files":
         """These files, with the fence of the calling run."""
         return replace(self, fence=Fence.of(cluster))
 
-    def upload(self, key: str, source: Source, *flags: Put, is_closable: bool = False) -> Calls[File]:
+    def upload(self, key: str, source: Source, *flags: Put) -> Calls[File]:
         """Stores the flags, and then a heap for `commit`. First it frees what killed writers have left."""
         yield from _check_access(key)
         with deferring_cleanup():
@@ -120,7 +122,7 @@ class Files:
         file = File(key)
         marker = self._marker(file.heap)
         ttl = min(UPLOAD_SECONDS + len(source) // UPLOAD_BYTES_PER_SECOND, MAX_TTL_SECONDS)
-        opening = Put(marker + OPEN, CLOSABLE if is_closable else b"")
+        opening = Put(marker + OPEN, CLOSABLE if self.is_closable else b"")
         yield from self._write(transaction([], [opening], [], kv.lifetime(ttl, None)), answer_to)
         try:
             yield from self._write(transaction([], [Put(marker, b""), *flags], []), answer_to)
@@ -203,7 +205,7 @@ class Files:
             if closes == "none":
                 return
             if closes == "closable" and upload.value != CLOSABLE:
-                problem = "heap %s stays: an import or an older client may still commit it. To erase it, call %s."
+                problem = "heap %s stays: its writer may still commit it, and would not retry. To erase it, call %s."
                 logging.getLogger("raftd").warning(problem, heap, "sweep_ttl(erase=True)")
                 return
             yield self._closing(heap)

@@ -17,7 +17,8 @@ from .items import StoredItem
 LARGEST_VALUE = 32 * 1024 * 1024
 """The most that --max-value-size can allow."""
 UPLOAD_ATTEMPTS = 3
-"""A sweep cannot tell an upload that is about to be committed from one that was abandoned."""
+"""A sweep cannot tell an upload that is about to be committed from one that was abandoned. It leaves the last attempt
+open, so that frequent sweeps cannot fail a put."""
 
 Items = dict[str, StoredItem | None]
 """By key. None deletes."""
@@ -57,9 +58,10 @@ class Writer:
     def write(self, files: Files, items: Items, visible: Visible) -> Steps[None]:
         """Removes from `items` what is done."""
         whole = dict(items)
+        closable = replace(files, is_closable=True)
         for _ in range(UPLOAD_ATTEMPTS - 1):
             with suppress(UploadClosed):
-                return (yield from self._write_or_abort(files, items, visible))
+                return (yield from self._write_or_abort(closable, items, visible))
             items.update({key: whole[key] for key in items})
         yield from self._write_or_abort(files, items, visible)
 
@@ -107,9 +109,7 @@ class Writer:
         # With the vectors in the key, a query need not download the heap.
         kept = item.vectors_size if item.vectors_size <= min(self.part_size, len(item.body)) // 2 else 0
         try:
-            file = yield from files.upload(
-                item.key, Source(BytesIO(item.body[kept:]), may_change=False), is_closable=True
-            )
+            file = yield from files.upload(item.key, Source(BytesIO(item.body[kept:]), may_change=False))
         except (Forbidden, Unauthorized, WrongAddress) as error:
             # The token or a proxy need not allow files. The item is then too large.
             rejection = InvalidRequest(f"item {item.key} exceeds --max-value-size, and cannot be a file: {error}")
