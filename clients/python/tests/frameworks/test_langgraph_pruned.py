@@ -8,7 +8,9 @@ import pytest
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.types import Command
 from raftd import AsyncClient
-from raftd.langgraph import RaftdSaver
+from raftd.langgraph import RaftdSaver, stream_reply
+from replies import LONG
+from servers import Response, forward, serving
 
 from .generated_clicks import ID_FORMS
 from .test_langgraph_decisions import BEFORE, Shop, Unlisted, in_loop, shop_at
@@ -127,6 +129,30 @@ async def test_a_token_for_one_thread_takes_the_current_click_but_no_label(close
         assert not shop.paid and "the token cannot check" in caplog.text
         await shop.click(shown_again)
         assert shop.paid == ["5"]
+
+
+@pytest.mark.parametrize("status", [400, 401, 403, 404])
+@in_loop
+async def test_a_proxy_for_one_thread_passes_the_current_click_but_no_label(node, status):
+    def respond(request):
+        # This proxy cannot stream.
+        if request.path.startswith("/v1/watch"):
+            return Response(403)
+        return Response(status) if "pauses" in request.path else forward(request, node.url)
+
+    async def job(reply):
+        async with reply:
+            await stream_reply(reply, shop.graph, None, shop.config)
+
+    with serving(respond) as proxy:
+        async with AsyncClient(proxy, timeout=50) as client:
+            shop = Shop(client, "root", BEFORE, InMemorySaver())
+            await (first := shop.replies.reply("first", lease_ttl=LONG)).start(append=["5"])
+            await job(first)
+            await job(await shop.replies.resume("after-review"))
+            assert not shop.paid
+            await job(await shop.replies.resume("after-first"))
+            assert shop.paid == ["5"]
 
 
 @in_loop

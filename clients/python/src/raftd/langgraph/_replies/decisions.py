@@ -11,11 +11,10 @@ from langgraph.checkpoint.base import CheckpointTuple
 
 from ..._conversations.output import Activity
 from ..._conversations.run import Run
-from ..._errors import Forbidden
 from . import commands
 from .guard import REPLY
 from .history import History, Lineage, parent_of
-from .ledger import Ledger
+from .ledger import REJECTIONS, Ledger
 
 AFTER = "after-"
 EDITS = ("update", "fork")
@@ -94,7 +93,7 @@ async def _objection_to_label(name: str, history: History, ledger: Ledger) -> st
         return f"the thread was pruned, so {name} may be the id of a reply that has expired"
     try:
         return has_left if await ledger.has(name) else None
-    except Forbidden as error:
+    except REJECTIONS as error:
         return f"{name} may be the id of a deleted reply, and the token cannot check that ({error})"
 
 

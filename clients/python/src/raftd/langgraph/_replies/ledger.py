@@ -6,13 +6,15 @@ from hashlib import sha256
 
 from ... import _replies as replies
 from ..._conversations.run import Run
-from ..._errors import Forbidden
+from ..._errors import Forbidden, InvalidRequest, Unauthorized, WrongAddress
 from ..._operations.log import Log
 from ..._session_writes import Message, Write
 from .._keys import LOGS_PREFIX, encoded
 
 TTL_SECONDS = 90 * 86400.0
 """From the thread's last pause."""
+REJECTIONS = (Forbidden, InvalidRequest, Unauthorized, WrongAddress)
+"""The token or a proxy may allow this thread alone."""
 
 
 class Ledger:
@@ -28,12 +30,12 @@ class Ledger:
     async def add(self, reply: str) -> None:
         state = replies.initial_state(False, TTL_SECONDS, TTL_SECONDS)
         write = Write(append=[Message(self._hash(reply))], set=state, ttl=TTL_SECONDS)
-        # The token may be for this thread alone. Then `has` fails too.
-        with suppress(Forbidden):
+        # If it is rejected, `has` fails too.
+        with suppress(*REJECTIONS):
             await self._transport.run(self._log.write(write, must_exist=False))
 
     async def has(self, reply: str) -> bool:
-        """Raises Forbidden if the token may not read it."""
+        """Raises one of REJECTIONS if the client may not read it."""
         return self._hash(reply) in [each.data for each in (await self._transport.run(self._log.read())).entries]
 
     def _hash(self, reply: str) -> str:
