@@ -93,6 +93,12 @@ def test_pages_download_an_item_at_most_twice_and_show_each_change(cache_bytes, 
     assert client.bytes_read - before < whole / 20
 
 
+def test_an_offset_may_be_of_any_size():
+    store = RaftdStore(MemoryClient())
+    store.put(NOTES, "a", {})
+    assert store.search(NOTES, offset=10**30) == []
+
+
 def test_an_order_passes_over_what_it_cannot_compare():
     store = RaftdStore(MemoryClient())
     store.batch(PutOp(NOTES, str(day), {"day": day}) for day in [None, 7, "2026-01-01", "2026-03-01"])

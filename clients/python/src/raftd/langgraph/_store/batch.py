@@ -126,7 +126,7 @@ class Batch:
             candidates = yield from self._ranked(listing, search, query)
         if self.now >= listing.first_expiry:
             candidates = (each for each in candidates if self._is_visible(each[1].header))
-        offset = max(search.offset, 0)
+        offset = min(max(search.offset, 0), len(listing.items))
         if not search.filter:
             candidates = islice(candidates, offset, None)
             offset = 0
