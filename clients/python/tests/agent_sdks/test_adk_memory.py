@@ -15,6 +15,7 @@ from google.genai.types import Content, Part
 from langgraph_saver.releases import released
 from raftd import AsyncClient, Forbidden, InvalidRequest, LeaseLost, Unavailable
 from raftd.google_adk import RaftdMemoryService, RaftdSessionService
+from servers import forward, serving
 from testbed.proxy import HTTPProxy
 from virtual import hastened
 
@@ -135,6 +136,31 @@ async def test_an_addition_whose_response_was_lost_is_stored_once(node):
             await service.add_session_to_memory(chat)
             assert await found(service, "tea") == ["tea", "more tea"]
             assert (await client.session("lost/app/user/@raftd/memory").info()).next_index == 2
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("is_applied", [False, True])
+@in_loop
+async def test_an_addition_whose_leader_is_killed_is_stored_once(cluster, is_applied):
+    def respond(request):
+        if not leader.is_running:
+            return forward(request, follower.url)
+        if not request.body:
+            return forward(request, leader.url)
+        if is_applied:
+            statuses.append(forward(request, leader.url).status)
+        leader.kill()
+        raise ConnectionResetError
+
+    leader, statuses = cluster.wait_leader(), []
+    follower = next(each for each in cluster.nodes if each is not leader)
+    with serving(respond) as proxy:
+        async with workers(proxy) as (writer, reader, log):
+            await writer.add_session_to_memory(session([event("tea"), event("more tea")]))
+            assert not leader.is_running and statuses == [200] * is_applied
+            assert await found(reader, "tea") == ["tea", "more tea"]
+            assert (await log.info()).next_index == 2
+    cluster.start([leader])
 
 
 @in_loop
