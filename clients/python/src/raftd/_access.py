@@ -4,8 +4,9 @@ import os
 import re
 import ssl
 from base64 import b64decode
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from hashlib import sha256
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -19,6 +20,7 @@ be rotated under a client that runs."""
 THIS_MACHINE = ("localhost", "127.0.0.1", "::1")
 
 _CERTIFICATE = re.compile(r"-----BEGIN (?:X509 )?CERTIFICATE-----([^-]*)-----END ")
+_known: ContextVar[tuple["Access", bytes] | None] = ContextVar("raftd_fingerprint", default=None)
 
 
 class Access:
@@ -56,7 +58,22 @@ class Access:
         """Changes with the token. It is part of the key of whatever is cached and depends on the token's rules."""
         if self._token is None or isinstance(self._token, str):
             return b""
+        if (known := _known.get()) and known[0] is self:
+            return known[1]
         return sha256(self.headers["Authorization"].encode()).digest()
+
+    @property
+    def has_function(self) -> bool:
+        return callable(self._token)
+
+    @contextmanager
+    def knowing(self, fingerprint: bytes | None) -> Iterator[None]:
+        """Within the block, `fingerprint` is this one, if any, and does not call the token function."""
+        outer = _known.set(None if fingerprint is None else (self, fingerprint))
+        try:
+            yield
+        finally:
+            _known.reset(outer)
 
     def _read(self, token: Token) -> str:
         if isinstance(token, str):

@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 from langgraph.checkpoint.base import empty_checkpoint
 from langgraph.store.base import PutOp
-from raftd import AsyncClient, Forbidden, Message, Unavailable
+from raftd import AsyncClient, Client, Forbidden, Message, Unavailable
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
@@ -197,3 +197,20 @@ async def test_the_sweep_of_one_token_does_not_delay_that_of_another(closed, mon
             await using(token_for(closed, rules), artifacts.save(service, user, "new", b"1"))
             await asyncio.gather(*service._sweeps)
         assert await artifacts.load(service, "bob", "old") is None
+
+
+@pytest.mark.parametrize("layout", ["auto", "keys"])
+@in_loop
+async def test_a_blocking_client_calls_its_token_function_outside_the_event_loop(closed, layout):
+    def token():
+        return asyncio.run(asyncio.sleep(0, TOKEN.get()))
+
+    name = uuid4().hex
+    TOKEN.set(token_for(closed, ["*"]))
+    with Client(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
+        saver, store = RaftdSaver(client, layout=layout), RaftdStore(client)
+        await saver.aput_writes(config := await put(saver, name), [("text", TEXT)], "task")
+        assert (await saver.aget_tuple(config)).pending_writes
+        await store.aput((name,), "note", {})
+        assert await store.asearch((name,))
+        assert not await using(token_for(closed, [f"kv/langgraph/store/{name}/other/*"]), store.asearch((name,)))

@@ -73,8 +73,10 @@ class Runner:
         """The same, awaited."""
         answer: object = None
         while True:
+            fingerprint = await self._blocking_fingerprint()
             try:
-                step = steps.throw(answer) if isinstance(answer, Exception) else steps.send(answer)
+                with self.cluster.access.knowing(fingerprint):
+                    step = steps.throw(answer) if isinstance(answer, Exception) else steps.send(answer)
             except StopIteration as end:
                 result: T = end.value
                 return result
@@ -88,6 +90,13 @@ class Runner:
                     await step.arun(partial(self.arun, lease=lease))
             except Exception as error:
                 answer = explained(error, step.request) if isinstance(step, Call) else error
+
+    async def _blocking_fingerprint(self) -> bytes | None:
+        """The token function of a blocking client need not work in an event loop."""
+        access = self.cluster.access
+        if isinstance(self._client, AsyncClient) or not access.has_function:
+            return None
+        return await asyncio.wrap_future(_threads(getpid()).submit(copy_context().run, lambda: access.fingerprint))
 
     async def _call(self, call: Call[Any], lease: Lease | str | None) -> object:
         if isinstance(self._client, AsyncClient):

@@ -158,7 +158,7 @@ class Threads:
         needs_thread = writer.is_graph and writer.place in self._seen
         on_keys = partial(keys_writer.put_writes, writes, task, task_path, needs_thread)
         on_log = partial(writer.put_writes, writes, task, task_path, needs_thread)
-        return self.layouts.run(writer.place.thread, on_keys, on_log, trusts_cache=True)
+        yield from self.layouts.run(writer.place.thread, on_keys, on_log, trusts_cache=True)
 
     def copy(self, serde: SerializerProtocol, source: str, target: str) -> Steps[None]:
         """The copy is a log if either thread is one. A target on keys is migrated for that."""
