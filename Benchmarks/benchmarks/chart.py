@@ -1,7 +1,6 @@
 """Usage: scripts/measure/chart
 
-Draws docs/images/performance.svg from every comparison that is recorded in docs/benchmarks. Run it after --record of
-scripts/measure/conversations, langgraph-chat, streams, steady or peers.
+Draws docs/images/performance.svg from the comparisons that are recorded in docs/benchmarks.
 """
 
 import math
@@ -15,9 +14,10 @@ from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
 from benchmarks import records
-from benchmarks.comparisons import FOLDER, Comparison, recorded
+from benchmarks.comparisons import Comparison, recorded
 
 IMAGE = REPOSITORY / "docs" / "images" / "performance.svg"
+RECORDS = ("steady", "peers", "conversations", "langgraph-chat", "streams")
 PEER_NAMES = {"etcd": "etcd", "nats": "NATS"}
 
 WIDTH = 950
@@ -41,7 +41,7 @@ Groups = dict[str, list[Comparison]]
 
 def main() -> int:
     Arguments(__doc__).parse_args()
-    replace(IMAGE, draw(all_recorded()))
+    replace(IMAGE, draw(all_recorded(), conditions()))
     return 0
 
 
@@ -54,34 +54,44 @@ def all_recorded() -> Groups:
     }
 
 
+def conditions() -> list[str]:
+    """One line, unless the records are from different commits or machines."""
+    line = "raftd {versions[raftd]}, commit {commit}, on {cores} cores of {cpu}"
+    return list(dict.fromkeys(line.format(**records.read(name)) for name in RECORDS))
+
+
 def peer_comparisons() -> Iterator[Comparison]:
     """The rate in each row that has a peer, and the memory after the row in which all systems get equal writes."""
-    rows = records.rows(FOLDER / "peers.json")
-    for name, row in rows.items():
-        yield from _compare(name, row, "rate", "/s")
-    yield from _compare("Memory after put-1000-long", rows["put-1000-long"], "memory_mib", "MiB")
+    record = records.read("peers")
+    for name, row in record["rows"].items():
+        yield from _compare(name, row["runs"], record["versions"], "rate", "/s")
+    if row := record["rows"].get("put-1000-long"):
+        yield from _compare("Memory after put-1000-long", row["runs"], record["versions"], "memory_mib", "MiB")
 
 
 def steady_comparisons() -> Iterator[Comparison]:
-    for row in records.rows(FOLDER / "steady.json").values():
-        yield from _compare("p99 at {rate:,} puts/s, {keys:,} keys".format(**row["load"]), row, "p99_ms", "ms")
+    record = records.read("steady")
+    workload = "p99 at {rate:,} puts/s, {keys:,} keys".format(**record["load"])
+    return _compare(workload, record["runs"], record["versions"], "p99_ms", "ms")
 
 
-def _compare(workload: str, row: dict[str, Any], figure: str, unit: str) -> Iterator[Comparison]:
-    """Nothing unless the row has raftd and a peer."""
-    medians = {system: median(each[figure] for each in rounds) for system, rounds in row["runs"].items()}
-    versions = row["environment"]["versions"]
+def _compare(
+    workload: str, runs: dict[str, Any], versions: dict[str, str], figure: str, unit: str
+) -> Iterator[Comparison]:
+    """Nothing unless raftd and a peer have runs."""
+    medians = {system: median(each[figure] for each in rounds) for system, rounds in runs.items()}
     peers = {f"{PEER_NAMES[name]} {versions[name]}": value for name, value in medians.items() if name in PEER_NAMES}
     if peers and "raftd" in medians:
         yield Comparison(workload, unit, medians["raftd"], peers)
 
 
-def draw(groups: Groups) -> str:
+def draw(groups: Groups, caption: list[str]) -> str:
     """One bar for each comparison, from the best peer's result to raftd's, on a logarithmic scale."""
     advantages = [each.advantage for rows in groups.values() for each in rows]
     # One more doubling on each side leaves space for the labels of the bars.
     low, high = round(math.log2(min(1, *advantages)) - 1), round(math.log2(max(1, *advantages)) + 1)
-    height = LINE * (len(advantages) + len(groups) + 3)
+    bottom = LINE * (len(advantages) + len(groups) + 3)
+    height = bottom + LINE * len(caption)
 
     def place(advantage: float) -> float:
         return round(PLOT[0] + (PLOT[1] - PLOT[0]) * (math.log2(advantage) - low) / (high - low), 1)
@@ -94,8 +104,9 @@ def draw(groups: Groups) -> str:
     ]
     for power in range(low + 1, high):
         style = "" if power else ' class="even"'
-        parts.append(f'<path{style} d="M{place(2**power)} {LINE + 8}V{height - LINE - 8}"/>')
-        parts.append(_text(place(2**power), height - 12, f"{2 ** abs(power)}×", "soft", "middle"))
+        parts.append(f'<path{style} d="M{place(2**power)} {LINE + 8}V{bottom - LINE - 8}"/>')
+        parts.append(_text(place(2**power), bottom - 12, f"{2 ** abs(power)}×", "soft", "middle"))
+    parts += [_text(10, bottom + LINE * number + 10, line, "soft") for number, line in enumerate(caption)]
     y = LINE
     for heading, rows in groups.items():
         parts.append(_text(10, y := y + LINE, heading, "title"))

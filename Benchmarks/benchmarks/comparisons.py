@@ -1,16 +1,11 @@
 """The recorded comparisons with other systems, from which `chart` draws."""
 
-import argparse
-import json
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from testbed.files import replace
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 
-from benchmarks.peers.report import environment
-
-FOLDER = REPOSITORY / "docs" / "benchmarks"
+from benchmarks import records
 
 
 @dataclass(frozen=True)
@@ -38,17 +33,11 @@ class Comparison:
         return ratio if self.unit in ("/s", "replies") else 1 / ratio
 
 
-def add_record_option(parser: argparse.ArgumentParser, name: str) -> None:
-    path = FOLDER / f"{name}.json"
-    parser.add_argument("--record", action="store_const", const=path, help=f"write {path.relative_to(REPOSITORY)}")
-
-
 def record(path: Path, comparisons: list[Comparison], **details: object) -> None:
-    """`details` are further fields of the file, which the chart ignores."""
+    """`details` are further fields of the file."""
     rows = [asdict(each) for each in comparisons]
-    document = environment({"raftd": Programs.find().raftd}) | {"comparisons": rows} | details
-    replace(path, json.dumps(document, indent=1) + "\n")
+    records.write(path, records.environment({"raftd": Programs.find().raftd}) | {"comparisons": rows} | details)
 
 
 def recorded(name: str) -> list[Comparison]:
-    return [Comparison(**each) for each in json.loads((FOLDER / f"{name}.json").read_text())["comparisons"]]
+    return [Comparison(**each) for each in records.read(name)["comparisons"]]

@@ -3,11 +3,17 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from raftd import Client
-from testbed.programs import REPOSITORY
+from testbed.cluster import Cluster
+from testbed.databases import postgres
+from testbed.programs import REPOSITORY, Programs
 from testbed.support.conda import require_conda
+from testbed.timings import STEADY_FLAGS
+
+from benchmarks.records import version
 
 
 def postgres_programs() -> Path:
@@ -20,6 +26,23 @@ def pgvector_programs() -> Path:
 
 def redis_server() -> Path:
     return _installed("redis", "redis-server", "redis-server>=8")
+
+
+def postgres_title(programs: Path) -> str:
+    return f"PostgreSQL {version(str(programs / 'postgres'), '--version')}"
+
+
+@contextmanager
+def raftd_and_postgres(programs: Path) -> Iterator[tuple[Cluster, str]]:
+    """Three new nodes, and the address of a new server."""
+    with (
+        TemporaryDirectory() as folder,
+        postgres(programs) as database,
+        Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
+    ):
+        cluster.start()
+        cluster.wait_upgraded()
+        yield cluster, database
 
 
 @contextmanager

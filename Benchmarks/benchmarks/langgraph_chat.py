@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record] [OPTION...]
+"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record]
 
 A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
 alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry
@@ -10,27 +10,22 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import ExitStack, contextmanager
-from importlib import import_module
 from itertools import pairwise
 from multiprocessing import get_context
 from pathlib import Path
 from random import Random
 from statistics import median
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from raftd import Client
 from testbed.archive import wait_archived
 from testbed.cluster import Cluster
-from testbed.databases import postgres
 from testbed.figures import markdown_head, markdown_row
 from testbed.packages import require
-from testbed.programs import Programs
 from testbed.running import Arguments, run
-from testbed.timings import STEADY_FLAGS
 
-from benchmarks import baseline, comparisons, database_peers
-from benchmarks.peers.report import version
+from benchmarks import comparisons, database_peers, records
+from benchmarks.database_peers import postgres_title, raftd_and_postgres
 from benchmarks.rounds import interleave
 
 TURNS = 100
@@ -38,8 +33,6 @@ WINDOW = 5
 """The turns at each end of a chat that are timed. A turn is a load and three checkpoints."""
 STEPS = 10
 """Of an agent's loop, which adds a reply at each."""
-PACKAGES = {"raftd": "raftd", baseline.NAME: baseline.PACKAGE}
-"""The client of each raftd cluster."""
 RANDOM = Random(0)
 TABLES = "SELECT sum(pg_total_relation_size(relid))::bigint FROM pg_stat_user_tables"
 
@@ -51,30 +44,17 @@ def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("--threads", type=int, default=10, help=f"chats of {TURNS} turns")
     parser.add_argument("--long", type=int, default=1100, metavar="TURNS", help="of one more chat, only on raftd")
-    comparisons.add_record_option(parser, "langgraph-chat")
-    baseline.add_option(parser)
-    parser.add_argument("--baseline-client", type=baseline.client_in, metavar="CHECKOUT", help="for --baseline")
+    records.add_option(parser, "langgraph-chat")
     options = parser.parse_args()
-    if bool(options.baseline) != bool(options.baseline_client):
-        parser.error("give both --baseline and --baseline-client, or neither")
-    baseline.load_client(options.baseline_client)
     require("benchmarks")
     programs = database_peers.postgres_programs()
-    with TemporaryDirectory() as folder, postgres(programs) as database, ExitStack() as stack:
-        clusters = {}
-        urls = {"PostgreSQL": database}
-        for name, binary in ({"raftd": Programs.find().raftd} | baseline.binaries(options)).items():
-            binaries = Programs(binary, binary.with_name("raftctl"))
-            cluster = stack.enter_context(Cluster.on_free_ports(binaries, Path(folder) / name, STEADY_FLAGS))
-            cluster.start()
-            cluster.wait_upgraded()
-            clusters[name] = cluster
-            urls[name] = cluster.wait_leader().url
+    with raftd_and_postgres(programs) as (cluster, database):
+        urls = {"PostgreSQL": database, "raftd": cluster.wait_leader().url}
         rows = [*compare_chats(urls, options.threads), *compare_steps(urls, 3 * options.threads)]
         growth = measure_growth(urls["raftd"], options.long)
-        urls |= {name: archive_all(cluster) for name, cluster in clusters.items()}
-        rows.append(compare_loads(urls, options.threads, options.baseline_client))
-    report(rows, f"PostgreSQL {version(str(programs / 'postgres'), '--version')}", options.record)
+        urls["raftd"] = archive_all(cluster)
+        rows.append(compare_loads(urls, options.threads))
+    report(rows, postgres_title(programs), options.record)
     print(*growth, sep="\n")
     return 0
 
@@ -107,7 +87,7 @@ def compare_chats(urls: dict[str, str], threads: int) -> Iterator[Row]:
     for first in (0, TURNS - WINDOW):
         samples = {system: [each for turn in turns[system][first : first + WINDOW] for each in turn] for system in urls}
         yield f"Each of turns {first + 1} to {first + WINDOW}", medians_ms(samples), "ms"
-    sizes = {name: sum(size_of(urls[name], str(each)) for each in range(threads)) for name in urls if name in PACKAGES}
+    sizes = {"raftd": sum(size_of(urls["raftd"], str(each)) for each in range(threads))}
     with connect(urls["PostgreSQL"]) as connection:
         [[sizes["PostgreSQL"]]] = connection.execute(TABLES)
     yield f"Size of a chat of {TURNS} turns", {system: size / threads / 1e6 for system, size in sizes.items()}, "MB"
@@ -157,11 +137,10 @@ def measure_growth(url: str, turns: int) -> list[str]:
     ]
 
 
-def compare_loads(urls: dict[str, str], threads: int, baseline_client: Path | None) -> Row:
+def compare_loads(urls: dict[str, str], threads: int) -> Row:
     times: dict[str, list[float]] = {system: [] for system in urls}
     for thread, system in interleave(list(urls), threads):
-        client = baseline_client if system == baseline.NAME else None
-        with ProcessPoolExecutor(1, get_context("spawn"), baseline.load_client, (client,)) as process:
+        with ProcessPoolExecutor(1, get_context("spawn")) as process:
             times[system].append(process.submit(time_load, system, urls, str(thread)).result())
     return f"Load {TURNS} turns in a new process", medians_ms(times), "ms"
 
@@ -180,12 +159,12 @@ def time_load(system: str, urls: dict[str, str], thread: str) -> float:
 @contextmanager
 def saver_of(system: str, urls: dict[str, str]) -> Iterator[Any]:
     from langgraph.checkpoint.postgres import PostgresSaver
+    from raftd.langgraph import RaftdSaver
 
-    if package := PACKAGES.get(system):
-        adapter = import_module(f"{package}.langgraph")
-        with import_module(package).Client(urls[system], timeout=50) as client:
+    if system == "raftd":
+        with Client(urls[system], timeout=50) as client:
             client.get("connect")
-            yield adapter.RaftdSaver(client)
+            yield RaftdSaver(client)
     else:
         with PostgresSaver.from_conn_string(urls[system]) as saver:
             yield saver
@@ -210,7 +189,6 @@ def text(size: int) -> str:
 
 
 def size_of(url: str, thread: str) -> int:
-
     with Client(url) as client:
         info = client.session(f"langgraph/{thread}").info()
     if info is None or info.size is None:
@@ -219,14 +197,12 @@ def size_of(url: str, thread: str) -> int:
 
 
 def report(rows: list[Row], peer: str, record: Path | None) -> None:
-    clusters = [system for system in PACKAGES if system in rows[0][1]]
-    print(markdown_head("Medians", "", peer, *(title for system in clusters for title in (system, "ratio"))))
+    print(markdown_head("Medians", "", peer, "raftd", "ratio"))
     results = []
     for name, figures, unit in rows:
-        theirs = figures["PostgreSQL"]
-        cells = [f"{figures[system]:.2f} {unit} | {figures[system] / theirs:.2f}" for system in clusters]
-        print(markdown_row(name, f"{theirs:.2f} {unit}", *cells))
-        results.append(comparisons.Comparison(name, unit, round(figures["raftd"], 2), {peer: round(theirs, 2)}))
+        ours, theirs = figures["raftd"], figures["PostgreSQL"]
+        print(markdown_row(name, f"{theirs:.2f} {unit}", f"{ours:.2f} {unit}", f"{ours / theirs:.2f}"))
+        results.append(comparisons.Comparison(name, unit, round(ours, 2), {peer: round(theirs, 2)}))
     if record:
         comparisons.record(record, results)
 

@@ -8,25 +8,18 @@ measured time. PostgreSQL is installed with micromamba.
 
 import time
 from collections import defaultdict
-from pathlib import Path
 from random import Random
 from statistics import median
-from tempfile import TemporaryDirectory
 from types import SimpleNamespace
 from typing import Any
 
-from testbed.cluster import Cluster
-from testbed.databases import postgres
 from testbed.figures import markdown_head, markdown_row
 from testbed.packages import require
-from testbed.programs import Programs
 from testbed.proxy import Proxy
 from testbed.running import Arguments, run
-from testbed.timings import STEADY_FLAGS
 
 from benchmarks import database_peers
-from benchmarks.database_peers import store_at
-from benchmarks.peers.report import version
+from benchmarks.database_peers import postgres_title, raftd_and_postgres, store_at
 from benchmarks.rounds import interleave
 
 NAMESPACE = ("ada", "files")
@@ -40,18 +33,12 @@ def main() -> int:
     options = parser.parse_args()
     require("benchmarks")
     programs = database_peers.postgres_programs()
-    with (
-        TemporaryDirectory() as folder,
-        postgres(programs) as database,
-        Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
-    ):
-        cluster.start()
-        cluster.wait_upgraded()
+    with raftd_and_postgres(programs) as (cluster, database):
         leader = cluster.wait_leader()
         urls = [database, leader.url]
         for url in urls:
             fill(url, options.files)
-        peer = f"PostgreSQL {version(str(programs / 'postgres'), '--version')}"
+        peer = postgres_title(programs)
         print(markdown_head(f"ls of {options.files:,} files", "", peer, "raftd", "raftd's download"))
         for has_writes in (False, True):
             seconds = defaultdict(list)

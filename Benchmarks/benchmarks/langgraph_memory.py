@@ -13,6 +13,7 @@ Bytes are counted afterwards, through a proxy. The first run downloads the model
 micromamba.
 """
 
+import re
 import struct
 import time
 from collections import defaultdict
@@ -20,24 +21,17 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from itertools import count, product
 from multiprocessing import get_context
-from pathlib import Path
 from statistics import mean, median
-from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 
-from testbed.cluster import Cluster
-from testbed.databases import postgres
 from testbed.figures import markdown_head, markdown_row
 from testbed.node import Node
 from testbed.packages import require
-from testbed.programs import Programs
 from testbed.proxy import Proxy
 from testbed.running import Arguments, run
-from testbed.timings import STEADY_FLAGS
 
 from benchmarks import database_peers, memories
-from benchmarks.database_peers import store_at
-from benchmarks.peers.report import version
+from benchmarks.database_peers import postgres_title, raftd_and_postgres, store_at
 from benchmarks.rounds import interleave
 
 TOP = 10
@@ -98,17 +92,13 @@ def main() -> int:
         parser.error(f"use {TOP} to {memories.MEMORIES} memories, and at least {memories.MODEL_DIMENSIONS} dimensions")
     require("embeddings")
     programs = database_peers.pgvector_programs()
-    title = f"raftd / PostgreSQL {version(str(programs / 'postgres'), '--version')} with pgvector; times in ms"
+    control = (programs.parent / "share/extension/vector.control").read_text()
+    [pgvector] = re.findall(r"default_version = '(.+)'", control)
+    title = f"raftd / {postgres_title(programs)} with pgvector {pgvector}; times in ms"
     downloads = "raftd's download: cold; warm; after a write"
     print(markdown_head(title, "dimensions; memories", *PHASES, "warm, client CPU", "recall", downloads, "HNSW used"))
     for case in (Case(*pair) for pair in product(dimensions, sizes)):
-        with (
-            TemporaryDirectory() as folder,
-            postgres(programs) as database,
-            Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
-        ):
-            cluster.start()
-            cluster.wait_upgraded()
+        with raftd_and_postgres(programs) as (cluster, database):
             print(row(case, cluster.wait_leader(), database, options.queries, options.rounds), flush=True)
     return 0
 

@@ -1,29 +1,56 @@
-"""Files of results whose rows can be measured separately.
+"""The results in docs/benchmarks. Each file is from one run, and begins with its environment."""
 
-A file has the date, machine and versions of its latest run, `rows` by name, and `problems` that begin with "ROW,". A
-row of an earlier run has its own `environment`.
-"""
-
+import argparse
+import datetime
 import json
+import os
+import platform
+import subprocess
 from pathlib import Path
 from typing import Any
 
 from testbed.files import replace
+from testbed.programs import REPOSITORY
+
+FOLDER = REPOSITORY / "docs" / "benchmarks"
+SOURCES = (".", ":!docs", ":!*.md")
+"""Git's pathspec of all files except the documentation."""
 
 
-def rows(path: Path) -> dict[str, Any]:
-    """Each with its `environment`. Empty if nothing is recorded."""
-    if not path.exists():
-        return {}
-    document = json.loads(path.read_text())
-    environment = {key: value for key, value in document.items() if key not in ("rows", "problems")}
-    return {name: {"environment": environment} | row for name, row in document["rows"].items()}
+def add_option(parser: argparse.ArgumentParser, name: str) -> None:
+    path = FOLDER / f"{name}.json"
+    parser.add_argument("--record", action="store_const", const=path, help=f"write {path.relative_to(REPOSITORY)}")
 
 
-def write(path: Path, document: dict[str, Any], keeps_other_rows: bool = True) -> None:
-    """Replaces rows as a whole, because only figures of the same run are comparable."""
-    if keeps_other_rows and path.exists():
-        problems = json.loads(path.read_text())["problems"]
-        kept = [problem for problem in problems if problem.partition(",")[0] not in document["rows"]]
-        document = document | {"problems": kept + document["problems"], "rows": rows(path) | document["rows"]}
+def read(name: str) -> dict[str, Any]:
+    return json.loads((FOLDER / f"{name}.json").read_text())
+
+
+def write(path: Path, document: dict[str, Any]) -> None:
     replace(path, json.dumps(document, indent=1) + "\n")
+
+
+def environment(binaries: dict[str, Path]) -> dict[str, Any]:
+    """The date, machine and versions, and the last commit that changed a source."""
+    cpu = [line for line in Path("/proc/cpuinfo").read_text().splitlines() if line.startswith("model name")]
+    return {
+        "date": datetime.datetime.now(datetime.UTC).date().isoformat(),
+        "commit": git("log", "-1", "--format=%h", "--abbrev=8", "--", *SOURCES),
+        "kernel": platform.release().partition("-")[0],
+        "cpu": cpu[0].partition(": ")[2] if cpu else platform.machine(),
+        "cores": len(os.sched_getaffinity(0)),
+        "memory_gib": round(os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / (1 << 30)),
+        "versions": {system: version(str(binary), "--version") for system, binary in binaries.items()},
+    }
+
+
+def version(program: str, *arguments: str) -> str:
+    """The first number with dots in what the program says of itself."""
+    done = subprocess.run([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    words = [word.lstrip("v=") for word in done.stdout.replace("/", " ").split()]
+    return next(word for word in words if word[:1].isdigit() and "." in word)
+
+
+def git(*arguments: str) -> str:
+    """Empty outside a repository."""
+    return subprocess.run(["git", *arguments], cwd=REPOSITORY, stdout=subprocess.PIPE, text=True).stdout.rstrip()

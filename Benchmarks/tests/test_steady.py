@@ -28,7 +28,7 @@ def test_only_snapshots_that_began_during_the_run_count():
     assert counter.counts == [2, 1, 0]
 
 
-@pytest.mark.parametrize("name", ["raftd", "baseline", "etcd", "nats"])
+@pytest.mark.parametrize("name", ["raftd", "tmpfs", "etcd", "nats"])
 def test_every_node_of_every_system_needs_two_snapshots(name):
     assert lacks_snapshots(name, [3, 2, 1])
     assert not lacks_snapshots(name, [2, 2, 2])

@@ -20,7 +20,7 @@ from testbed.packages import require
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 
-from benchmarks import comparisons, database_peers
+from benchmarks import comparisons, database_peers, records
 
 WORKERS = 64
 
@@ -45,7 +45,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument(
         "--writes", type=int, default=4, choices=range(1, 21), metavar="N", help="for its 20 turns (default: 4)"
     )
-    comparisons.add_record_option(parser, "conversations")
+    records.add_option(parser, "conversations")
     return parser.parse_args()
 
 

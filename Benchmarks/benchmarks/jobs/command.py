@@ -24,7 +24,7 @@ from testbed.packages import ENVIRONMENTS, pins
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, run
 
-from benchmarks import comparisons, database_peers
+from benchmarks import comparisons, database_peers, records
 from benchmarks.comparisons import Comparison
 from benchmarks.jobs import scale
 from benchmarks.rounds import interleave
@@ -39,7 +39,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5, metavar="N", help="default: 5")
     parser.add_argument("--jobs", type=int, default=2000, metavar="N", help="of each round (default: 2,000)")
     parser.add_argument("--scale", action="store_true", help="measure raftd alone, at scale")
-    comparisons.add_record_option(parser, "jobs")
+    records.add_option(parser, "jobs")
     options = parser.parse_args()
     with TemporaryDirectory() as folder, Cluster.on_free_ports(Programs.find(), Path(folder)) as cluster:
         cluster.start()
@@ -61,10 +61,9 @@ def environment() -> Path:
 
 def compare(cluster: Cluster, options: argparse.Namespace) -> bool:
     contender = [str(environment()), str(Path(__file__).with_name("contender.py"))]
-    with (
-        databases.postgres(database_peers.postgres_programs()) as postgres_url,
-        databases.redis(database_peers.redis_server()) as redis_url,
-    ):
+    postgres = database_peers.postgres_programs()
+    redis = database_peers.redis_server()
+    with databases.postgres(postgres) as postgres_url, databases.redis(redis) as redis_url:
         nodes = [node.url for node in cluster.nodes]
         urls = {"raftd": nodes, "raftd-lease": nodes, "arq": [redis_url], "procrastinate": [postgres_url]}
         runs: dict[str, list[dict[str, float]]] = {system: [] for system in urls}
@@ -81,7 +80,9 @@ def compare(cluster: Cluster, options: argparse.Namespace) -> bool:
         for name, unit in [("rate", "/s"), ("delay_ms", "ms")]
     ]
     if options.record:
-        comparisons.record(options.record, [rate, delay], packages=pins("queue-peers"), runs=runs)
+        servers = {"raftd": Programs.find().raftd, "postgresql": postgres / "postgres", "redis": redis}
+        versions = records.environment(servers)["versions"]
+        comparisons.record(options.record, [rate, delay], versions=versions, packages=pins("queue-peers"), runs=runs)
     return rate.advantage > 1 and delay.advantage >= 1 / 1.25
 
 

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record [FILE]] [OPTION...]
+"""Usage: scripts/measure/peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record] [OPTION...]
 
 Three nodes of raftd, of etcd and of NATS JetStream, by turns on this machine, under the same load. Prints a Markdown
 table of rates, latencies and CPU time per request; docs/benchmarks/README.md describes the rows and the method. The
@@ -12,18 +12,16 @@ import math
 import tempfile
 from pathlib import Path
 
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 from testbed.running import Arguments, run
 
-from benchmarks import baseline, records
+from benchmarks import records
 from benchmarks.loadgen.driver import build
 from benchmarks.peers import binaries, report
 from benchmarks.peers.results import Runs, missed_goals, peer_wins, problems
-from benchmarks.peers.rows import ALL_SYSTEMS, ROWS
+from benchmarks.peers.rows import ALL_SYSTEMS, ROWS, SMALL_HISTORY
 from benchmarks.peers.trial import Trial
 from benchmarks.rounds import measure_rounds
-
-RECORD = REPOSITORY / "docs" / "benchmarks" / "peers.json"
 
 
 def main() -> int:
@@ -31,8 +29,9 @@ def main() -> int:
     found = binaries.find(options.systems, options.binaries)
     if "raftd" in options.systems:
         found = {"raftd": Programs.find().raftd} | found
-    found |= baseline.binaries(options)
-    record = report.environment(found) | {"problems": [], "rows": {}}
+    record = records.environment(found) | {"problems": [], "rows": {}}
+    if "raftd" in found:
+        found[SMALL_HISTORY] = found["raftd"]
     print(", ".join(map(" ".join, record["versions"].items())), report.TABLE_HEAD, sep="\n\n", flush=True)
     results: dict[str, Runs] = {}
     with tempfile.TemporaryDirectory(prefix="raftd-loadgen-") as folder:
@@ -47,7 +46,7 @@ def main() -> int:
             record["rows"][name] = report.row_record(row, seconds, results[name])
             record["problems"] += [f"{name}, {failure}" for failure in failures]
     if options.record:
-        records.write(options.record, record, keeps_other_rows=options.record == RECORD)
+        records.write(options.record, record)
     wins = [f"{name}: {win}" for name, runs in results.items() for win in peer_wins(runs)]
     missed = missed_goals(results, dict(options.want))
     for title, lines in {"A peer is ahead": wins, "Problems": record["problems"], "Missed goals": missed}.items():
@@ -58,7 +57,7 @@ def main() -> int:
 
 def measure_row(trial: Trial, rounds: int) -> tuple[Runs, list[str]]:
     """The runs that yielded figures, and all problems."""
-    systems = [system for system in (*trial.row.systems, baseline.NAME) if system in trial.binaries]
+    systems = [system for system in trial.row.systems if system in trial.binaries]
     return measure_rounds(systems, rounds, trial.run, lambda _, result: problems(trial.row, result))
 
 
@@ -80,19 +79,13 @@ def parse() -> argparse.Namespace:
         help="the least rate of raftd over the fastest peer's; without --rows or --record, only these rows run",
     )
     add("--binaries", type=Path, metavar="FOLDER", help="that has etcd and nats-server")
-    add("--record", type=Path, nargs="?", const=RECORD, metavar="FILE", help="(default: docs/benchmarks/peers.json)")
-    baseline.add_option(parser)
+    records.add_option(parser, "peers")
     options = parser.parse_args()
-    if options.record and not options.record.parent.is_dir():
-        parser.error(f"--record: the folder {options.record.parent} does not exist")
+    if options.record and not set(options.systems) > {"raftd"}:
+        parser.error("--record needs raftd and a peer for the chart: add them to --systems")
     wanted = [name for name, _ in options.want]
     others = options.rows or ([] if wanted and not options.record else ROWS)
     options.rows = [name for name in ROWS if name in wanted or name in others]
-    if options.record == RECORD:
-        for name in options.rows:
-            measured = set(ROWS[name].systems) & set(options.systems)
-            if "raftd" not in measured or len(measured) < min(2, len(ROWS[name].systems)):
-                parser.error(f"the chart needs raftd and a peer in {name}: add to --systems, or give --record a file")
     return options
 
 

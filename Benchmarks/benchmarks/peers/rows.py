@@ -7,6 +7,8 @@ from benchmarks.loadgen.driver import Load
 ALL_SYSTEMS = ("raftd", "etcd", "nats")
 ETCD_API_SYSTEMS = ("raftd", "etcd")
 PEER_PROTOCOLS = {"etcd": "grpc", "nats": "nats"}
+SMALL_HISTORY = "history-64"
+"""raftd with a history of at most 64 MiB."""
 
 
 @dataclass(frozen=True)
@@ -29,14 +31,14 @@ ROWS = {
     "put-1": Row(Load("grpc", "put", 1, 1, keys=100_000), ALL_SYSTEMS),
     "put-64": Row(Load("grpc", "put", 8, 8, keys=100_000), ALL_SYSTEMS),
     "put-1000": Row(Load("grpc", "put", 20, 50, keys=1_000_000), ALL_SYSTEMS),
-    "put-1000-any": Row(Load("grpc", "put", 21, 48, keys=1_000_000), ALL_SYSTEMS, uses_all_nodes=True),
     "update-1k": Row(Load("grpc", "update", 21, 24, value_bytes=1024), ETCD_API_SYSTEMS, uses_all_nodes=True),
     "update-8k": Row(Load("grpc", "update", 21, 6, value_bytes=8192), ETCD_API_SYSTEMS, uses_all_nodes=True),
     "get-1": Row(Load("grpc", "get", 1, 1, keys=2000), ETCD_API_SYSTEMS),
     "get-1000": Row(Load("grpc", "get", 20, 50, keys=2000), ETCD_API_SYSTEMS),
-    "stale-get-1000": Row(Load("grpc", "stale-get", 20, 50, keys=2000), ETCD_API_SYSTEMS),
     "rest-put-64": Row(Load("rest", "put", 64, 1, keys=100_000), ALL_SYSTEMS),
     "append-64": Row(Load("rest", "append", 64, 1), ("raftd", "nats")),
     "keyed-append-64": Row(Load("rest", "keyed-append", 64, 1), ("raftd",)),
-    "put-1000-long": Row(Load("grpc", "put", 20, 50, keys=100_000), ALL_SYSTEMS, crosses_snapshots=True),
+    "put-1000-long": Row(
+        Load("grpc", "put", 20, 50, keys=100_000), (*ALL_SYSTEMS, SMALL_HISTORY), crosses_snapshots=True
+    ),
 }

@@ -11,7 +11,7 @@ from .etcd_system import EtcdSystem
 from .nats_system import NatsSystem
 from .raftd_system import RaftdSystem
 from .results import Run
-from .rows import Row
+from .rows import SMALL_HISTORY, Row
 from .system import System
 
 WARM_UP_SECONDS = 0.5
@@ -36,6 +36,8 @@ class Trial:
     def run(self, name: str) -> Run:
         """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
         system = new_system(name, self.binaries[name], fresh_folder(f"peers-{name}"), self.row.load.operation)
+        if isinstance(system, RaftdSystem) and name == SMALL_HISTORY:
+            system.flags = ("--max-history-size=64MiB",)
         with system.running():
             return self._measure(name, system)
 
@@ -43,7 +45,7 @@ class Trial:
         leader = system.wait_leader()
         ports = system.client_ports if self.row.uses_all_nodes else [system.client_ports[leader]]
         load = self.row.load_for(name)
-        if load.operation in ("get", "stale-get"):
+        if load.operation == "get":
             with Generator(self.generator, replace(load, operation="put", clients_per_connection=50), ports) as writer:
                 writer.send(load.keys).check()
         with Generator(self.generator, load, ports) as generator:

@@ -1,11 +1,12 @@
 """One run: a fresh cluster of one system under a fixed rate of puts."""
 
 import os
+import tempfile
 import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from testbed.running import fresh_folder
+from testbed.environment import MEMORY
 
 from benchmarks.loadgen.driver import Generator, Load, Phase
 from benchmarks.peers.raftd_system import RaftdSystem
@@ -16,6 +17,7 @@ from benchmarks.peers.trial import new_system
 from .snapshots import SnapshotCounter, approach_snapshot, flags_without_snapshots, force_snapshot, last_applied
 
 NO_SNAPSHOTS = "no-snapshots"
+TMPFS = "tmpfs"
 MIN_SNAPSHOTS = 2
 CONNECTIONS = 8
 CLIENTS_PER_CONNECTION = 64
@@ -42,6 +44,14 @@ class Run(Phase):
     snapshots: list[int]
     """How many each node began and completed during the run; the leader is first."""
     leader_changed: bool
+    memory_mib: int
+    """Resident in the largest node, at the end."""
+    steal_seconds: float
+
+
+def steal_seconds() -> float:
+    """How long the host has kept the machine's cores from running, in total."""
+    return int(Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
 
 
 def lacks_snapshots(name: str, counts: list[int]) -> bool:
@@ -77,7 +87,8 @@ class Trial:
 
     def run(self, name: str) -> Run:
         """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
-        system = new_system(name, self.binaries[name], fresh_folder(f"steady-{name}"), "put")
+        folder = tempfile.mkdtemp(prefix=f"raftd-steady-{name}-", dir=MEMORY if name == TMPFS else None)
+        system = new_system(name, self.binaries[name], Path(folder), "put")
         if isinstance(system, RaftdSystem) and name == NO_SNAPSHOTS:
             system.flags = flags_without_snapshots(round(self.load.rate * self.min_seconds), self.load.value_bytes)
         with system.running():
@@ -118,8 +129,15 @@ class Trial:
                 counter.update(system.snapshot_indexes())
                 return time.monotonic() >= earliest_end and not lacks_snapshots(name, counter.counts)
 
+            steal_start = steal_seconds()
             phase = generator.run_at(self.load.rate, self.load.max_seconds, should_stop)
+            stolen = steal_seconds() - steal_start
         if phase.succeeded == 0:
             phase.check()
-        snapshots = counter.counts[leader:] + counter.counts[:leader]
-        return Run(**asdict(phase), snapshots=snapshots, leader_changed=system.wait_leader() != leader)
+        return Run(
+            **asdict(phase),
+            snapshots=counter.counts[leader:] + counter.counts[:leader],
+            leader_changed=system.wait_leader() != leader,
+            memory_mib=round(system.largest_resident_mib()),
+            steal_seconds=round(stolen, 2),
+        )

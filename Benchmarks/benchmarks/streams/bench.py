@@ -13,7 +13,6 @@ from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK, free_ports
 from testbed.running import fresh_folder
 
-from benchmarks import baseline
 from benchmarks.loadgen.compiler import compile_c
 from benchmarks.loadgen.driver import Phase
 from benchmarks.peers.nats_system import NatsSystem
@@ -92,8 +91,7 @@ class Bench:
         self, system: System, ports: list[int], seconds: float, replies: int, readers: int = 2, interval_ms: int = 50
     ) -> Result:
         """Raises NodeFailure unless every reader gets every token once and in order."""
-        protocol = "raftd" if self.name == baseline.NAME else self.name
-        arguments = [self.generator, protocol, replies, readers, interval_ms, min(1, seconds / 4), seconds, *ports]
+        arguments = [self.generator, self.name, replies, readers, interval_ms, min(1, seconds / 4), seconds, *ports]
         process = children.start(list(map(str, arguments)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
         def expect(start: str) -> str:

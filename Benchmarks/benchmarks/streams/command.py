@@ -19,9 +19,9 @@ from testbed.node import NodeFailure
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 
-from benchmarks import baseline, comparisons, database_peers
+from benchmarks import comparisons, database_peers, records
 from benchmarks.peers import binaries
-from benchmarks.peers.report import version
+from benchmarks.records import version
 from benchmarks.rounds import interleave
 from benchmarks.streams.bench import REDIS_REPLICAS, Bench, Result, build
 from benchmarks.streams.limit import find_limit
@@ -43,7 +43,7 @@ def main() -> int:
     found = {"raftd": Programs.find().raftd} if "raftd" in options.systems else {}
     if names := [name for name in REDIS_REPLICAS if name in options.systems]:
         found |= dict.fromkeys(names, database_peers.redis_server())
-    found |= binaries.find(options.systems, options.binaries) | baseline.binaries(options)
+    found |= binaries.find(options.systems, options.binaries)
     print(", ".join(f"{name} {version(str(binary), '--version')}" for name, binary in found.items()))
     with TemporaryDirectory() as folder:
         generator = build(Path(folder))
@@ -155,8 +155,7 @@ def parse() -> argparse.Namespace:
     add("--seconds", type=float, default=5, metavar="S", help="of each step, and each row of delay (default: 5)")
     add("--soak-seconds", type=float, default=120, metavar="S", help="(default: 120)")
     add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure/peers)")
-    baseline.add_option(parser)
-    comparisons.add_record_option(parser, "streams")
+    records.add_option(parser, "streams")
     options = parser.parse_args()
     if options.record and ("ramp" not in options.parts or not set(options.systems) > {"raftd"}):
         parser.error("--record needs the part ramp, raftd and a peer")
