@@ -48,7 +48,7 @@ LIMITS = {
     "second_raftctl_mib": 256.0,
     "file_raftctl_mib": 256.0,
 }
-RESULTS = REPOSITORY / "docs" / "benchmarks" / "backup.json"
+RESULTS = REPOSITORY / ".build" / "backup.json"
 
 
 @dataclass(frozen=True)
@@ -212,7 +212,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--keys-mb", type=int, default=2000, metavar="N", help="of all values (default: 2000)")
     parser.add_argument("--value-bytes", type=int, default=4000, metavar="N", help="of one value (default: 4000)")
     parser.add_argument("--s3", choices=KINDS, default="minio", help="(default: minio, from MINIO_BINARY or PATH)")
-    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in docs/benchmarks)")
+    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in .build)")
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
         parser.error(f"there is no part {min(unknown)}")

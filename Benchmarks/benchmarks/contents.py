@@ -35,7 +35,7 @@ BOUNDS = {
     "p99_uploads_over_writers": (0.0, 1.5),
     "usual_p99_uploads_over_writers": (0.0, 1.5),
 }
-RESULTS = REPOSITORY / "docs" / "benchmarks" / "contents.json"
+RESULTS = REPOSITORY / ".build" / "contents.json"
 
 
 def main() -> int:
@@ -84,7 +84,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=4, metavar="S", help="of a load (default: 4)")
     parser.add_argument("--files", type=int, default=100_000, metavar="N", help="at a start (default: 100000)")
     parser.add_argument("--runs", type=int, default=3, metavar="N", help="of each part (default: 3)")
-    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in docs/benchmarks)")
+    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in .build)")
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
         parser.error(f"there is no part {min(unknown)}")

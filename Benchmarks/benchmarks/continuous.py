@@ -42,7 +42,7 @@ HEAP_COUNT, HEAP_BYTES = 10, 20_000_000
 SAMPLE_SECONDS = 0.05
 PATIENCE_SECONDS = 900
 LIMITS = {"shipping_alone_percent": 5.0, "undo_from_log_s": 120.0, "undo_from_backup_s": 120.0, "shipper_mib": 200.0}
-RESULTS = REPOSITORY / "docs" / "benchmarks" / "continuous.json"
+RESULTS = REPOSITORY / ".build" / "continuous.json"
 
 
 class Bench:
@@ -241,7 +241,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, default=10, metavar="S", help="of each run of puts (default: 10)")
     parser.add_argument("--mb", type=int, default=1000, metavar="N", help="of all messages (default: 1000)")
     parser.add_argument("--s3", choices=KINDS, default="minio", help="(default: minio, from MINIO_BINARY or PATH)")
-    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in docs/benchmarks)")
+    parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in .build)")
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
         parser.error(f"there is no part {min(unknown)}")

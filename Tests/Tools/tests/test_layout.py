@@ -27,8 +27,8 @@ def outside(paths, folders):
 
 def test_every_tool_is_in_a_tier():
     jobs = set(re.findall(r'"(prove/[\w-]+)', NOXFILE))
-    # etcd's own tests run `as-etcd`, test_short_runs.py runs `released`, and `processes` is pytest.
-    others = {"prove/as-etcd", "prove/released", "prove/processes"}
+    # etcd's own tests run `as-etcd`, and test_short_runs.py runs `released`.
+    others = {"prove/as-etcd", "prove/released"}
     assert {command for command in COMMANDS if command.startswith("prove/")} == jobs | others
 
 
