@@ -5,7 +5,7 @@
 // Field numbers from etcd's rpc.proto and kv.proto.
 enum { RESPONSE_HEADER = 1, HEADER_REVISION = 3 };
 enum { PUT_KEY = 1, PUT_VALUE = 2 };
-enum { RANGE_KEY = 1, RANGE_SERIALIZABLE = 7, RANGE_RESPONSE_KVS = 2 };
+enum { RANGE_KEY = 1, RANGE_RESPONSE_KVS = 2 };
 enum { KV_KEY = 1, KV_MOD_REVISION = 3, KV_VALUE = 5 };
 enum { TXN_COMPARE = 1, TXN_SUCCESS = 2, TXN_FAILURE = 3, TXN_RESPONSE_SUCCEEDED = 2, TXN_RESPONSE_RESULTS = 3 };
 enum { COMPARE_TARGET = 2, COMPARE_KEY = 3, COMPARE_MOD_REVISION = 6 };
@@ -49,9 +49,7 @@ void etcd_encode(Buffer *message, Operation operation, const Client *client) {
     switch (operation) {
     case OPERATION_PUT: encode_put(message, client); break;
     case OPERATION_UPDATE: encode_update(message, client); break;
-    default:
-        protobuf_add_bytes(message, RANGE_KEY, client_key(client));
-        if (operation == OPERATION_STALE_GET) protobuf_add_number(message, RANGE_SERIALIZABLE, true);
+    default: protobuf_add_bytes(message, RANGE_KEY, client_key(client));
     }
 }
 

@@ -171,7 +171,7 @@ static size_t grpc_receive(Session *session, Slice input, Tally *tally) {
 
 const Protocol grpc_protocol = {
     .name = "grpc",
-    .operations = 1 << OPERATION_PUT | 1 << OPERATION_GET | 1 << OPERATION_STALE_GET | 1 << OPERATION_UPDATE,
+    .operations = 1 << OPERATION_PUT | 1 << OPERATION_GET | 1 << OPERATION_UPDATE,
     .is_multiplexed = true,
     .open = grpc_open,
     .can_send = grpc_can_send,

@@ -2,7 +2,7 @@
 //
 //   loadgen PROTOCOL OPERATION CONNECTIONS CLIENTS_PER_CONNECTION KEYS VALUE_BYTES PORT...
 //
-//   grpc   put, get, stale-get, update   etcd's API
+//   grpc   put, get, update              etcd's API
 //   nats   put, append                   NATS JetStream
 //   rest   put, append, keyed-append     raftd's REST API
 //

@@ -19,7 +19,6 @@ static Operation parse_operation(const char *name, const Protocol *protocol) {
     const char *names[] = {
         [OPERATION_PUT] = "put",
         [OPERATION_GET] = "get",
-        [OPERATION_STALE_GET] = "stale-get",
         [OPERATION_UPDATE] = "update",
         [OPERATION_APPEND] = "append",
         [OPERATION_KEYED_APPEND] = "keyed-append",

@@ -6,7 +6,6 @@
 typedef enum {
     OPERATION_PUT,
     OPERATION_GET,
-    OPERATION_STALE_GET,
     // Kubernetes' update: put if the key is still at the revision of the client's last write, else read it.
     OPERATION_UPDATE,
     OPERATION_APPEND,
