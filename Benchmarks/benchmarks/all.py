@@ -1,6 +1,6 @@
 """Usage: scripts/measure/all [PART...]
 
-Measures the comparisons of docs/PERFORMANCE.md, replaces their records in docs/benchmarks, and redraws the chart. Needs
+Measures the figures of docs/PERFORMANCE.md, replaces their records in docs/benchmarks, and redraws the chart. Needs
 root and a quiet machine, and takes about 45 minutes on two cores. RAFTD_BIN_DIR, if it is set, must have the result of
 scripts/build for this commit. Exit status 1 if a part failed or missed a goal; the other parts still run.
 """
@@ -30,6 +30,7 @@ PARTS = {
     "failover": ["failover --signal KILL", "failover --signal STOP"],
     "partial-failures": ["failover --partial"],
     "network": ["network --parts overload message catch-up turn writers"],
+    "sizing": ["conversations --memory", "search --chats 10000 --rounds 1", "watchers"],
 }
 """Commands in scripts/measure. Those with --record write PART.json, and the output of the others becomes PART.txt."""
 SCRIPTS = REPOSITORY / "scripts" / "measure"

@@ -1,15 +1,16 @@
 """Usage: scripts/measure/langgraph-files [--files N] [--rounds N]
 
 The `ls` of Deep Agents on files of 5 KB, on three raftd nodes and on one PostgreSQL server, which alternate. A cold
-`ls` is the first call of a new store object, and a warm one its second. Times are medians. Bytes are counted in one
-more round, through a proxy. In the rows "with writes", an unrelated item is written before each page, outside the
-measured time. PostgreSQL is installed with micromamba.
+`ls` is the first call of a new store object, and a warm one its second. Times are means: some calls include a full
+garbage collection of Python, and a median would show all of its cost or none. Bytes are counted in one more round,
+through a proxy. In the rows "with writes", an unrelated item is written before each page, outside the measured time.
+PostgreSQL is installed with micromamba.
 """
 
 import time
 from collections import defaultdict
 from random import Random
-from statistics import median
+from statistics import mean
 from types import SimpleNamespace
 from typing import Any
 
@@ -29,7 +30,7 @@ PHASES = ("cold", "warm")
 def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("--files", type=int, default=3000)
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--rounds", type=int, default=20)
     options = parser.parse_args()
     require("benchmarks")
     programs = database_peers.postgres_programs()
@@ -50,7 +51,7 @@ def main() -> int:
                 for phase in PHASES:
                     proxy.received = 0
                     time_ls(store, options.files, has_writes)
-                    times = (f"{median(seconds[url, phase]):.2f} s" for url in urls)
+                    times = (f"{mean(seconds[url, phase]):.3f} s" for url in urls)
                     name = f"{phase}, with writes" if has_writes else phase
                     print(markdown_row(name, *times, f"{proxy.received / 1e6:.0f} MB"), flush=True)
     return 0
