@@ -1,12 +1,6 @@
 """A queue after `raftctl restore`."""
 
-from collections.abc import Callable
-from pathlib import Path
-from random import Random
-
 import pytest
-from testbed.cluster import Cluster
-from testbed.programs import Programs
 from testbed.support.backups import Raftctl
 
 from .fleet import Fleet
@@ -14,14 +8,7 @@ from .fleet import Fleet
 
 @pytest.mark.extended
 @pytest.mark.parametrize(("kind", "is_killed"), [("asyncio", True), ("blocking", False), ("javascript", False)])
-def test_a_restore_returns_the_queue_to_the_backup(
-    started_cluster: Callable[..., Cluster],
-    programs: Programs,
-    tmp_path: Path,
-    random: Random,
-    kind: str,
-    is_killed: bool,
-) -> None:
+def test_a_restore_returns_the_queue_to_the_backup(started_cluster, programs, tmp_path, random, kind, is_killed):
     """A worker that is not killed continues in the restored cluster."""
     cluster = started_cluster("--peers", "", count=1)
     raftctl = Raftctl(programs, tmp_path)

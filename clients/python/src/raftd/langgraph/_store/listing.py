@@ -72,7 +72,13 @@ class Listing:
             yield from pacer.pause()
         matrix = (yield from self.matrix.updated(set(updates), rows)) if self.matrix else None
         return replace(
-            self, matrix=matrix, items=items, by_key=by_key, outside_matrix=outside, items_size=size, first_expiry=expiry
+            self,
+            matrix=matrix,
+            items=items,
+            by_key=by_key,
+            outside_matrix=outside,
+            items_size=size,
+            first_expiry=expiry,
         )
 
 
