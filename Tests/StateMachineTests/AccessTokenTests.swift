@@ -142,7 +142,7 @@ struct AccessTokenTests {
     func packing(count: Int) throws {
         var random = SeededRandom(seed: UInt64(count))
         let scopes = (0..<count).map { _ in
-            let name = (0..<Int.random(in: 0...500, using: &random)).map { _ in
+            let name: [UInt8] = (0..<Int.random(in: 0...500, using: &random)).map { _ in
                 [0x61, 0, 255].randomElement(using: &random) ?? UInt8(0)
             }
             let resource = AccessRules.Resource.allCases.randomElement(using: &random) ?? .keys
