@@ -18,6 +18,7 @@ EXEMPT = {
     "POST /raft/chunks": PEER_PROTOCOL,
     "POST /raft/request-vote": "only nodes send it, and an election fails the run",
     "POST /raft/message": "only nodes send it, to relay a POST /message",
+    "POST /raft/stopping": "only nodes send it, once before they stop",
 }
 
 

@@ -104,6 +104,22 @@ async def watch_catch_up(bench: Bench, count: int) -> None:
     await bench.delete_keys()
 
 
+@case("GET /v1/changes", sizes=(100, 1000), grows=True, is_exclusive=True)
+async def changes(bench: Bench, count: int) -> None:
+    """Pages that skip many changes, full pages, and pages of values that take six times their size in JSON."""
+    start = (await bench.client.one(Request("PUT", f"/v1/kv/{bench.name}"))).json()["revision"]
+    await bench.put_keys(9000)
+    large = (await bench.client.one(Request("PUT", f"/v1/kv/{bench.name}"))).json()["revision"]
+    for _ in range(5):
+        await bench.put_keys(1, CONTROL.encode() * (MIB - 64))
+    async with bench.measured():
+        await bench.client.http([get(f"/v1/changes?prefix=none&from_revision={start}")] * count, depth=128)
+        await bench.client.http([get(f"/v1/changes?limit=1000&from_revision={start}")] * (count // 10))
+        pages = await bench.client.http([get(f"/v1/changes?from_revision={large}")] * (count // 50 + 1))
+    require(all(page.body.size > 16 * MIB for page in pages), "a page is not full")
+    await bench.delete_keys()
+
+
 @case(sizes=(1000, 1000), grows=True)
 async def watch_prefix_lengths(bench: Bench, count: int) -> None:
     stem = bench.name.ljust(1016, "k")
