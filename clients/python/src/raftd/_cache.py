@@ -19,13 +19,14 @@ class Cache(Generic[V]):
 
     def __init__(self, capacity: int | None = None) -> None:
         self._capacity = capacity
-        self._entries: OrderedDict[Hashable, tuple[V, int]] = OrderedDict()
+        # Not pairs, which would add an object for Python's garbage collector to each entry.
+        self._entries: dict[Hashable, V] = {}
+        self._sizes: OrderedDict[Hashable, int] = OrderedDict()
         self._size = 0
         self._lock = Lock()
 
     def get(self, key: Hashable) -> V | None:
-        entry = self._entries.get(key)
-        return None if entry is None else entry[0]
+        return self._entries.get(key)
 
     def put(self, key: Hashable, value: V | None, size: int = 0) -> None:
         """None removes the key."""
@@ -33,14 +34,17 @@ class Cache(Generic[V]):
         if not self._lock.acquire(blocking=False):
             return
         try:
-            self._size -= self._entries.pop(key, (None, 0))[1]
+            self._entries.pop(key, None)
+            self._size -= self._sizes.pop(key, 0)
             size += ENTRY_OVERHEAD_BYTES
             capacity = self._capacity or MAX_BYTES
             if value is not None and size <= capacity:
-                self._entries[key] = (value, size)
+                self._entries[key] = value
+                self._sizes[key] = size
                 self._size += size
-            while self._entries and self._size > capacity:
-                _, (_, evicted) = self._entries.popitem(last=False)
+            while self._sizes and self._size > capacity:
+                oldest, evicted = self._sizes.popitem(last=False)
+                self._entries.pop(oldest, None)
                 self._size -= evicted
         finally:
             self._lock.release()

@@ -234,7 +234,7 @@ class Batch:
             position=position,
             ttl=ttl,
             expiry=None if ttl is None else self.now + ttl * (1 + margin),
-            vector_sizes=[len(vector) for vector in packed],
+            vector_sizes=tuple(map(len, packed)),
         )
         return StoredItem(key, header, body)
 

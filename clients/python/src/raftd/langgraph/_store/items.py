@@ -7,6 +7,7 @@ exceeds the value limit, the item is a file, whose heap has the rest of the valu
 import json
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from functools import lru_cache
 from typing import Any, NamedTuple
 from urllib.parse import quote, unquote
 
@@ -43,8 +44,13 @@ def item_key(namespace: Namespace, name: str) -> str:
 
 def place_of(key: str) -> tuple[Namespace, str]:
     """The namespace and the name in the key of an item."""
-    *labels, name = key.removeprefix(ROOT).split("/")
-    return tuple(map(_decoded, labels)), _decoded(name)[1:]
+    folder, _, name = key.rpartition("/")
+    return _namespace_of(folder), _decoded(name)[1:]
+
+
+@lru_cache(maxsize=1024)
+def _namespace_of(folder: str) -> Namespace:
+    return tuple(map(_decoded, folder.split("/")[ROOT.count("/") :]))
 
 
 def _encoded(text: str) -> str:
@@ -71,7 +77,7 @@ class Header:
     ttl: float | None
     """In seconds."""
     expiry: float | None
-    vector_sizes: list[int]
+    vector_sizes: tuple[int, ...]
     """In bytes."""
 
     def has_expired(self, now: float) -> bool:
@@ -108,6 +114,7 @@ class StoredItem:
         line = json.loads(text.decode())
         file = File.of(entry) if line.pop(FILE_MEMBER, None) else None
         line["first_revision"] = line["first_revision"] or entry.revision
+        line["vector_sizes"] = tuple(line["vector_sizes"])
         return cls(entry.key, Header(**line), rest, entry.revision, file)
 
     def __bytes__(self) -> bytes:

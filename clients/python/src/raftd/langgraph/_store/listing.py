@@ -11,10 +11,13 @@ from .matrix import FLOAT_BYTES, Matrix, Row
 HEADER_BYTES = 800
 """The approximate memory of a listed item, without its key and vectors."""
 
-Update = tuple[Listed, bytes | None]
-"""An item with its vectors, if they are needed and its key has them."""
-Updates = dict[str, Update | None]
-"""By key. None deletes."""
+
+@dataclass
+class Updates:
+    items: dict[str, Listed | None] = field(default_factory=dict)
+    """By key. None deletes."""
+    vectors: dict[str, bytes] = field(default_factory=dict)
+    """Of those items, if they are needed and the key has them."""
 
 
 @dataclass(frozen=True)
@@ -44,7 +47,7 @@ class Listing:
         return self.items_size + (self.matrix.size if self.matrix else 0)
 
     def updated(self, updates: Updates) -> Steps["Listing"]:
-        if not updates:
+        if not updates.items:
             return self
         items = self.items.copy()
         by_key = self.by_key.copy()
@@ -54,13 +57,13 @@ class Listing:
         rows: list[Row] = []
         width = FLOAT_BYTES * self.matrix.dimensions if self.matrix else 0
         pacer = Pacer()
-        for key, update in updates.items():
+        for key, new in updates.items.items():
             if old := by_key.pop(key, None):
                 del items[bisect_left(items, old)]
                 outside.pop(key, None)
                 size -= _size(old)
-            if update:
-                new, vectors = update
+            if new:
+                vectors = updates.vectors.get(key)
                 by_key[key] = new
                 insort(items, new)
                 size += _size(new)
@@ -70,7 +73,7 @@ class Listing:
                 elif self.matrix and new.header.vector_sizes:
                     outside[key] = new
             yield from pacer.pause()
-        matrix = (yield from self.matrix.updated(set(updates), rows)) if self.matrix else None
+        matrix = (yield from self.matrix.updated(set(updates.items), rows)) if self.matrix else None
         return replace(
             self,
             matrix=matrix,

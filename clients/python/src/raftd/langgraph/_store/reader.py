@@ -16,7 +16,7 @@ from ..._messages import Answer
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, read, read_pages
 from .entries import entries_of, read_changes, read_entries, read_singly, scan_pages
 from .items import Listed, StoredItem
-from .listing import Listing, Update, Updates
+from .listing import Listing, Updates
 from .matrix import Matrix
 
 CACHE_SIZE = 256 * 1024 * 1024
@@ -97,7 +97,7 @@ class Reader:
         if known and known.cursor:
             changes = yield from read_changes(prefix, SCAN_PAGE, known.cursor)
             if changes.cursor and changes.processes <= processes:
-                updates = yield from self._parsed(known, changes.entries)
+                yield from self._parse(known, changes.entries, updates := Updates())
                 return (yield from replace(known, cursor=changes.cursor).updated(updates))
             processes |= changes.processes
             if changes.code in ("other_cluster", "never_reached"):
@@ -114,10 +114,11 @@ class Reader:
         return replace(listing, cursor=cursor, processes=processes, retry_at=retry_at)
 
     def _scan(self, prefix: str, empty: Listing) -> Steps[Listing]:
-        updates: Updates = {}
+        updates = Updates()
 
         def take(response: Answer) -> None:
-            updates.update((entry.key, self._update(empty, entry)) for entry in entries_of(response))
+            for entry in entries_of(response):
+                self._add(empty, entry, updates)
 
         yield from scan_pages(prefix, SCAN_PAGE, take)
         return (yield from empty.updated(updates))
@@ -128,27 +129,29 @@ class Reader:
         kept = {item.key: item for item in known.items if revisions.get(item.key) == item.revision}
         if 2 * len(kept) < len(revisions) or not (yield from _has_same_history(kept.values())):
             return None
-        updates: Updates = dict.fromkeys(known.by_key.keys() - kept.keys())
+        updates = Updates(dict.fromkeys(known.by_key.keys() - kept.keys()))
         changed = sorted(revisions.keys() - kept.keys())
         for start in range(0, len(changed), LARGEST_TRANSACTION):
             keys = changed[start : start + LARGEST_TRANSACTION]
             entries = yield from self.entries(keys)
-            updates |= yield from self._parsed(known, dict(zip(keys, entries, strict=True)))
+            yield from self._parse(known, dict(zip(keys, entries, strict=True)), updates)
         return (yield from known.updated(updates))
 
-    def _parsed(self, listing: Listing, entries: Mapping[str, KeyValue | None]) -> Steps[Updates]:
-        updates: Updates = {}
+    def _parse(self, listing: Listing, entries: Mapping[str, KeyValue | None], updates: Updates) -> Steps[None]:
         pacer = Pacer()
         for key, entry in entries.items():
-            updates[key] = self._update(listing, entry) if entry else None
-            if entry is None:
+            if entry:
+                self._add(listing, entry, updates)
+            else:
+                updates.items[key] = None
                 self._items.put(key, None)
             yield from pacer.pause()
-        return updates
 
-    def _update(self, listing: Listing, entry: KeyValue) -> Update:
+    def _add(self, listing: Listing, entry: KeyValue, updates: Updates) -> None:
         item = self._cached(entry)
-        return item.listed, item.vectors if listing.matrix else None
+        updates.items[item.key] = item.listed
+        if listing.matrix and (vectors := item.vectors):
+            updates.vectors[item.key] = vectors
 
     def _cached(self, entry: KeyValue) -> StoredItem:
         item = StoredItem.read(entry)
