@@ -57,6 +57,8 @@ class Lease(Claim):
         self._lock = threading.Lock()
         self._process: int | None = getpid()
         """The one that renews it."""
+        self._urls: tuple[str, ...] = ()
+        """Of the client that has acquired it, if known."""
 
     def __repr__(self) -> str:
         return f"Lease({self.name!r}, token={self.token})"

@@ -63,7 +63,7 @@ class Asking:
                 yield from cluster.attempts(leases.renew(lease.name, lease.token, limit))
             except LeaseLost:
                 return (yield from self._acquire(0.0, spent=cluster.timeout - limit))
-            self.lease = lease = Lease(lease.name, lease.token, lease.ttl, asked_at, cluster.clock)
+            lease = self._granted(lease.token, asked_at)
         return lease
 
     def ended(self, spent: float) -> Attempts[None]:
@@ -85,7 +85,11 @@ class Asking:
             if not error.outcome_unknown:
                 self._open = None
             raise
-        self.lease = Lease(terms.lease, token, terms.ttl, asked_at, cluster.clock)
+        return self._granted(token, asked_at)
+
+    def _granted(self, token: int, asked_at: float) -> Lease:
+        self.lease = Lease(self._terms.lease, token, self._terms.ttl, asked_at, self._cluster.clock)
+        self.lease._urls = self._cluster.urls
         return self.lease
 
     def _find(self, asked: Call[int], deadline: float) -> Attempts[None]:
@@ -97,7 +101,7 @@ class Asking:
         # The same request again tells the token, if it was granted. If it is still on its way, it will do nothing.
         asked_at = clock()
         token = yield from self._cluster.attempts(replace(asked, wait=0.0, time_limit=deadline - asked_at))
-        self.lease = Lease(terms.lease, token, terms.ttl, asked_at, clock)
+        self._granted(token, asked_at)
 
 
 def is_next(holder: Holder | None, after: int | None) -> bool:

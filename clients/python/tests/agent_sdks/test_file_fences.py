@@ -104,6 +104,25 @@ async def test_a_store_that_cannot_use_the_lease_is_not_fenced(node, started_nod
         assert await tool.finish() is None
 
 
+@in_loop
+async def test_a_lease_of_another_cluster_does_not_fail_a_write(node, started_node):
+    async def work(_):
+        await store.aput(folder, "report", {})
+
+    async with AsyncClient(node.url, timeout=50) as client, AsyncClient(started_node().url, timeout=50) as holder:
+        store, folder = RaftdStore(client), (uuid4().hex,)
+        await job(client, work, holder=holder)
+        assert await store.aget(folder, "report")
+
+
+@in_loop
+async def test_a_lease_from_another_address_of_the_cluster_fences_the_run(urls):
+    async with AsyncClient(urls[0], timeout=50) as client, AsyncClient(urls[1], timeout=50) as holder:
+        tool = SlowTool(lambda: RaftdStore(client).put((uuid4().hex,), "report", {}))
+        await job(client, tool.node, None, tool.has_begun, holder=holder)
+        assert isinstance(await tool.finish(), LeaseLost)
+
+
 @pytest.mark.ci
 @in_loop
 async def test_the_background_work_of_a_finished_run_is_stored(node):

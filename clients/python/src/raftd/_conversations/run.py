@@ -8,7 +8,7 @@ from typing import Any, Literal, get_args
 
 from .._async.reply import AsyncReply
 from .._lease import Lease
-from .._operations.fence import fencing
+from .._operations.fence import can_check, fencing
 from .._operations.log import Log
 from .._pending import DELIVERY, Pending, unstored_text
 from .._pieces import RUN
@@ -219,13 +219,15 @@ async def framework_run(
         raise RuntimeError(f"reply {reply.name}: it has had its run. Start another reply for the next one.")
     if reply._runs:
         await reply._writer.truncate()
+    cluster = reply._transport.cluster
+    is_fenced = lease is not None and await reply._transport.run(can_check(cluster, lease))
     info = await reply._transport.run(reply._log.log.info())
     run = Run(reply, (info and info.state) or {}, position, show_result)
     reply._runs.append(run)
     if lease is not None:
         reply._fenced.append((lease.name, lease.token))
     await run.writer._set({"mark": run.start, "leases": list(reply._fenced)})
-    with fencing(lease, reply._transport.cluster):
+    with fencing(lease if is_fenced else None, cluster):
         yield run
         await run.confirm_delivery()
     run.has_finished = True

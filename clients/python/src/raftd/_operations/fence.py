@@ -6,10 +6,12 @@ from contextvars import ContextVar
 from os import getpid
 from typing import Any, TypeVar
 
+from .. import _leases as leases
 from .._cluster import Cluster
 from .._errors import Forbidden, LeaseLost
 from .._lease import Lease, with_header
 from .._messages import Call
+from .steps import Steps
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -71,6 +73,18 @@ class Fence:
                 if self._token is not None and self._cluster.access.fingerprint == self._token:
                     raise
         return (yield from send(call))
+
+
+def can_check(cluster: Cluster, lease: Lease) -> Steps[bool]:
+    """False for a lease of another cluster, which this one would take for lost. Other addresses may belong to the same
+    cluster, so it is asked."""
+    if not set(lease._urls).isdisjoint(cluster.urls):
+        return True
+    try:
+        holder = yield leases.holder(lease.name, None, 0.0)
+    except Forbidden:
+        return False
+    return holder is not None and holder.token == lease.token
 
 
 @contextmanager
