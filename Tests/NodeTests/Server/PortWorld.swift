@@ -22,7 +22,8 @@ final class PortWorld {
     static let instance = InstanceID(high: 1, low: 2)
     /// Parsed once: without optimization, ArgumentParser takes longer than most tests.
     private static let usualOptions = Result { try options("--http-port 0 --max-value-size 2MiB") }
-    private var clients: [HTTPClient] = []
+    private var replies: [Reply] = []
+    private var isDraining = false
     private let resolver: NameResolver
     private var watchdog: Timer?
     private var poll: Timer?
@@ -68,8 +69,8 @@ final class PortWorld {
         let client = HTTPClient(
             on: loop, resolver: resolver, host: "127.0.0.1", port: server?.clientPort?.address.port ?? 0,
             options: options, random: SeededRandom(seed: 1))
-        clients.append(client)
         let reply = Reply(client)
+        replies.append(reply)
         client.stream(
             HTTPClientRequest(method, target, headers: headers, body: body), timeoutMilliseconds: 120_000,
             silenceMilliseconds: 120_000,
@@ -105,9 +106,13 @@ final class PortWorld {
             action()
         }
         guard steps.isEmpty else { return }
-        poll?.close()
+        // A stopping port waits 300 ms for an idle connection.
+        for reply in replies where reply.end != nil { reply.client.close() }
+        guard !isDraining else { return }
+        isDraining = true
         server?.drainClients(withinMilliseconds: 5_000) { [self] in
-            for client in clients { client.close() }
+            for reply in replies { reply.client.close() }
+            poll?.close()
             watchdog?.close()
             server = nil
         }
