@@ -61,4 +61,16 @@ import Testing
         let other = IdempotencyKey(scope: [2], fingerprint: 4, formerFingerprints: [.init(3, before: .withUpgrades)])
         #expect(log.machine.asRecorded(other) == other)
     }
+
+    /// Otherwise, copies of a request that arrive before and after the voter's announcement would count as different.
+    @Test(arguments: [.first] + FormatFile.LogContents.holdable, [Release.withTokens, .withUpgrades])
+    func anUnannouncedVoterCountsAsOldOnlyBeforeAnUpgrade(format: FormatFile.LogContents, end: Release) {
+        var log = Applied()
+        let instance = InstanceID(high: 1, low: 1)
+        let voter = Member(number: 1, nodeID: "n1", address: "a:1", instance: instance, isLearner: false)
+        log.apply(.configuration, ConfigurationCodec.encode(Configuration(clusterID: instance, members: [voter])))
+        if format != .first { log.apply(.upgrade(to: format)) }
+        let key = IdempotencyKey(scope: [1], fingerprint: 4, formerFingerprints: [.init(3, before: end)])
+        #expect(log.machine.asRecorded(key).fingerprint == (format == .first ? 3 : 4))
+    }
 }

@@ -186,9 +186,9 @@ extension StateMachine {
         let kept = idempotencyTable.fingerprint(of: key.scope)
         let former =
             key.formerFingerprints.first { $0.value == kept }
-            // Members of that release would not find it otherwise.
+            // Members of that release would not find it otherwise. None of them can apply an upgrade entry.
             ?? key.formerFingerprints.first { former in
-                configuration.members.contains { mayRun($0, before: former.end) }
+                logContents < .upgrades && configuration.members.contains { mayRun($0, before: former.end) }
             }
         return former.map { IdempotencyKey(scope: key.scope, fingerprint: $0.value) } ?? key
     }
