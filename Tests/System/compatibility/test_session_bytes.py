@@ -19,6 +19,8 @@ SIZES = [0, 1, 8, 40, 127, 128, 900, 5_400, 5_500, 40_000]
 """Also around the length of a varint, and the size from which a stream encodes an entry in steps."""
 VARYING = re.compile(rb'"(revision|epoch)":\d+|"changed_at":"[^"]*"|at revision \d+')
 """In the responses to two equal writes."""
+NEW_ROUTE = b" /v1/changes,"
+"""The response to an unknown path lists the routes, and release 0.10 lacks this one."""
 
 
 def text(random):
@@ -59,7 +61,7 @@ def read(random, name):
         [
             ["entries"],
             ["entries", "order=desc", "limit=2"],
-            ["latest"],
+            ["entries/latest"],
             ["stream"],
             ["stream", "live=sse"],
             ["stream", "live=sse", "values=true"],
@@ -90,9 +92,10 @@ def test_responses_and_events_are_those_of_the_last_release(started_cluster, ran
             assert first == second, body[:200]
             statuses.add(first[0])
         for target in (read(random, random.choice(list(callers))) for _ in range(20)):
-            first, second = (each.ask("GET", target) for each in (old, new))
-            assert (first.status, first.body) == (second.status, second.body), target
-            statuses.add(first.status)
+            responses = [each.ask("GET", target) for each in (old, new)]
+            first, second = ((each.status, each.body.replace(NEW_ROUTE, b"")) for each in responses)
+            assert first == second, target
+            statuses.add(first[0])
         stored = [new.ask("GET", f"/v1/sessions/{name}/entries?fields=id,data,code,meta").body for name in callers]
         assert len({VARYING.sub(b"", body) for body in stored}) == 1
     assert statuses >= {200, 201, 400, 412}
