@@ -88,7 +88,9 @@ async def judge(url, seed):
     random = Random(seed)
     alone = GraphChat(seed, World(), None)
     await converse(alone, alone.run_alone, greets=True)
-    history = await work_of(alone)
+    # If the greeting pauses in a subgraph with its own checkpointer, LangGraph alone appends that subgraph's answer
+    # after the next question. A reply keeps it before the question.
+    history = [(role, text) for role, text in await work_of(alone) if not text.endswith(f" on {len(GREETING)}")]
     clicks = 0
     async with AsyncClient(url, timeout=50) as client:
         for form in ID_FORMS:
