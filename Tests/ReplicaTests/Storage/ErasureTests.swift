@@ -77,6 +77,14 @@ struct ErasureTests {
         #expect(try !simulation.replica(0).isCompactionUrgent)
     }
 
+    @Test("The first status that lists leftovers also gives them as its reason", .slow)
+    func leftovers() throws {
+        let simulation = try cluster { $0.leftovers = ["/data/before-recovery"] }
+        try requestPurge(simulation)
+        try simulation.wait { simulation.nodes[0].replica?.purge.status.leftovers.isEmpty == false }
+        #expect(try simulation.replica(0).purge.status.obstacle?.contains("/data/before-recovery") == true)
+    }
+
     @Test("A purge under load on slow disks reports only what is durable", .slow, arguments: [1, 3])
     func underLoad(nodes: Int) throws {
         let simulation = try cluster {

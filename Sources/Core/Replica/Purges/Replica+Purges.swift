@@ -147,8 +147,7 @@ extension Replica {
         case .leftovers(let isListing):
             if !isListing { effects.append(.findLeftovers) }
             purge.erasure?.stage = .leftovers(isListing: true)
-            let paths = purge.status.leftovers.joined(separator: ", ")
-            if !paths.isEmpty { return "a recovery or restore has left old data in \(paths), which you must remove" }
+            if let obstacle = leftoversObstacle { return obstacle }
         case .done:
             if mayAttempt(.purgeReport), now >= nextAttempt(of: .purgeReport) {
                 attempt(.purgeReport, .purge(.report(identity.instance, erasure.purge)), now: now)
@@ -161,7 +160,14 @@ extension Replica {
     func leftoversFound(_ paths: [String]) {
         guard case .leftovers = purge.erasure?.stage else { return }
         purge.status.leftovers = paths
+        // `raftctl purge` stops waiting once it sees leftovers, so the reason cannot wait for the next poll.
+        if let obstacle = leftoversObstacle { purge.status.obstacle = obstacle }
         purge.erasure?.stage = paths.isEmpty ? .done : .leftovers(isListing: false)
+    }
+
+    private var leftoversObstacle: String? {
+        let paths = purge.status.leftovers.joined(separator: ", ")
+        return paths.isEmpty ? nil : "a recovery or restore has left old data in \(paths), which you must remove"
     }
 
     private func purgeTrouble(now: Instant) -> Trouble? {

@@ -216,6 +216,8 @@ public struct SimulationSettings: Sendable {
     public var hasSeveralClusters: Bool = false
     /// True if nodes announce where their clients find them.
     public var publishesAttributes = false
+    /// The directories that every node finds when a purge looks for leftovers.
+    public var leftovers: [String] = []
     /// True if machines that start again together have other addresses then, and lost disks are replaced.
     public var moves = false
     /// True if `--peers` gives names with the addresses.
