@@ -84,7 +84,8 @@ extension Simulation {
             }
         case .free, .returnMemory: break
         case .findLeftovers:
-            queue.add(.input(.leftoversFound(settings.leftovers), node: node.place, boot: node.boot), at: diskTime(node))
+            queue.add(
+                .input(.leftoversFound(settings.leftovers), node: node.place, boot: node.boot), at: diskTime(node))
         case .writeSnapshot(let writer): write(writer, at: node)
         case .loadSnapshot(let load):
             queue.add(.snapshotLoad(load, node: node.place, boot: node.boot), at: diskTime(node))
