@@ -16,6 +16,7 @@ def default_layout(request):
     """Savers store new threads in keys, unless the module sets LAYOUT."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setitem(RaftdSaver.__init__.__kwdefaults__, "layout", getattr(request.module, "LAYOUT", "keys"))
+        patch.setitem(RaftdSaver.__init__.__kwdefaults__, "exclusive", False)
         yield
 
 

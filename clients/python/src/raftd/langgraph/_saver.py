@@ -55,8 +55,9 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     `lease` is a Lease, its `claim`, or a function that returns either for a thread id. Every write and deletion depends
     on it, and raises LeaseLost once it is lost or the function returns None. Reads and expiry need no lease.
 
-    With `exclusive`, a write raises Conflict if another run has written to the thread since this one read it. Outside a
-    graph, `put` raises it unless the parent is the newest checkpoint or the `source` is "fork".
+    A write raises Conflict if another run has written to the thread since this one read it. Outside a graph, `put`
+    raises it unless the parent is the newest checkpoint or the `source` is "fork". With `exclusive=False`, concurrent
+    runs fork the thread instead, and the last write decides which branch continues.
 
     With `ttl`, a thread expires `default_ttl` minutes after its last write or, with `refresh_on_read`, its last read.
     `sweep_ttl` deletes expired threads, and runs automatically every `sweep_interval_minutes`.
@@ -72,7 +73,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         client: Client | AsyncClient,
         *,
         lease: Lease | str | Callable[[str], Lease | str | None] | None = None,
-        exclusive: bool = False,
+        exclusive: bool = True,
         ttl: TTLConfig | None = None,
         serde: SerializerProtocol | None = None,
         part_size: int = PART_SIZE,
