@@ -88,11 +88,17 @@ class MemoryClient(Client):
             self.bytes_read += len(answer.body)
             return call.read(answer)
 
-    def _page(self, prefix, limit, start_after="", values="true"):
-        keys = sorted(key for key in self.entries if key.startswith(prefix) and key > start_after)
-        page = keys[: min(int(limit), self._page_size)]
-        entries = [self._document(key, values == "true") for key in page]
-        return {"entries": entries, "next": page[-1] if page != keys else None}
+    def _page(self, prefix, limit, start_after="", values="true", delimiter=None):
+        def name_of(key):
+            end = key.find(delimiter, len(prefix)) if delimiter else -1
+            return key if end < 0 else key[: end + 1]
+
+        keys = (key for key in self.entries if key.startswith(prefix) and key > start_after)
+        names = sorted({*map(name_of, keys)} - {start_after})
+        page = names[: min(int(limit), self._page_size)]
+        prefixes = [name for name in page if delimiter and name[len(prefix) :].endswith(delimiter)]
+        entries = [self._document(key, values == "true") for key in page if key not in prefixes]
+        return {"entries": entries, "prefixes": prefixes, "next": page[-1] if page != names else None}
 
     def _document(self, key, has_value=True):
         entry = self.entries.get(key)
