@@ -5,7 +5,7 @@ import { LOCK } from "./calls.js";
 import { Renewals } from "./claude-renewals.js";
 import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
 import { UserData } from "./claude-user.js";
-import { LeaseLost, NotFound } from "./errors.js";
+import { Conflict, LeaseLost, NotFound } from "./errors.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { forwardAbort, sleep } from "./time.js";
 import { percentEncoded } from "./wire.js";
@@ -51,7 +51,8 @@ export class RaftdSessionStore {
   }
 
   /**
-   * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded.
+   * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded, and
+   * Conflict if the entries would hide a turn that another run has stored since.
    * @param {SessionKey} key @param {SessionStoreEntry[]} entries
    */
   async append(key, entries) {
@@ -143,7 +144,8 @@ export class RaftdSessionStore {
   /** @param {SessionKey} key */
   #transcript(key) {
     const name = nameOf(this.#options.prefix, key);
-    const transcript = this.#transcripts.get(name) ?? new ClaudeTranscript(this.#client, name, key, this.#options);
+    const transcript = this.#transcripts.get(name) ??
+      new ClaudeTranscript(this.#client, name, key, this.#options, this instanceof ExclusiveSessionStore);
     this.#transcripts.delete(name);
     this.#transcripts.set(name, transcript);
     if (this.#transcripts.size > CACHED_TRANSCRIPTS) this.#transcripts.delete(this.#transcripts.keys().next().value);
@@ -172,7 +174,7 @@ export class RaftdSessionStore {
 
 /** The store of one run, as `exclusive` returns it. Its writes fail once another run may hold the conversation. */
 export class ExclusiveSessionStore extends RaftdSessionStore {
-  /** Aborts when the lease is lost or the transcript has vanished. Pass it to `query`, which then stops. */
+  /** Aborts when the lease is lost, or the transcript has vanished or moved on. Pass it to `query`, which then stops. */
   abortController = new AbortController();
   #released = new AbortController();
   /** @type {Set<Promise<void>>} */
@@ -194,7 +196,7 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     this.#keepRenewing(seconds);
   }
 
-  /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
+  /** The signal of `abortController`. Its reason is LeaseLost, NotFound or Conflict. */
   get signal() {
     // Reading the lease's signal checks its deadline.
     if (this.lease.signal.aborted) this.abortController.abort(this.lease.signal.reason);
@@ -210,7 +212,7 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
       await appending;
       if (!isEmpty) this.#renewals.restarted(nameOf(this.#prefix, key));
     } catch (error) {
-      if (error instanceof LeaseLost || error instanceof NotFound) this.abortController.abort(error);
+      if ([LeaseLost, NotFound, Conflict].some((kind) => error instanceof kind)) this.abortController.abort(error);
       throw error;
     } finally {
       this.#appends.delete(appending);

@@ -1,7 +1,8 @@
 // One transcript of the Claude Agent SDK in a session log: ids, batches and the summary.
 
+import { Branches } from "./claude-branches.js";
 import { isMismatch } from "./conversation.js";
-import { InvalidRequest, NotFound } from "./errors.js";
+import { Conflict, InvalidRequest, NotFound } from "./errors.js";
 import { encode, isWellFormed, replaceValues } from "./json.js";
 import { uniqueId } from "./runtime.js";
 import { STAGING_UNSUPPORTED } from "./staging.js";
@@ -24,6 +25,7 @@ export class ClaudeTranscript {
   #log;
   #key;
   #options;
+  #branches;
   /** @type {import("./wire.js").Integer} That of the last load or append; 0 before, or without a log. */
   #epoch = 0;
   /** @type {{ text: string, batchId: string } | undefined} The last append, if it failed. */
@@ -34,19 +36,23 @@ export class ClaudeTranscript {
   /**
    * @param {import("./client.js").Client} client @param {string} name
    * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
+   * @param {boolean} isHeld Whether a single run uses the store.
    */
-  constructor(client, name, key, options) {
+  constructor(client, name, key, options, isHeld) {
     this.#client = client;
     this.#log = client.session(name);
     this.#key = { ...key };
     this.#options = options;
+    this.#branches = new Branches(isHeld);
   }
 
   load() {
     return this.#inOrder(async () => {
-      const { entries, epoch } = await this.#log._load();
+      const { entries, epoch, nextIndex } = await this.#log._load();
+      const data = dataOf(entries);
       this.#epoch = epoch;
-      return epoch === 0 ? null : dataOf(entries);
+      this.#branches.noteLoad(data, nextIndex);
+      return epoch === 0 ? null : data;
     });
   }
 
@@ -114,19 +120,25 @@ export class ClaudeTranscript {
   }
 
   /** @type {import("./conversation.js").Update} */
-  #update = async (fresh, { epoch, nextIndex, state }) => {
+  #update = async (fresh, { revision, epoch, nextIndex, state }) => {
     if (this.#epoch !== 0 && epoch !== this.#epoch) {
       const what = `append to session ${this.#log.name}: it was replaced since it was loaded.`;
       throw new NotFound(`${what} Nothing was changed: load it again.`);
     }
     const { foldSessionSummary: fold } = this.#options;
     if (this.#key.subpath || fresh.length === 0) return {};
+    const added = fresh.map(({ data }) => /** @type {SessionStoreEntry} */ (data));
+    // Another Session object, since a load would replace the ids that this write relies on.
+    const readStored = async () => dataOf((await this.#client.session(this.#log.name)._load()).entries);
+    if (!await this.#branches.accepts(added, nextIndex, readStored)) {
+      const what = `append to session ${this.#log.name}: another run has continued it since this one loaded it.`;
+      const advice = "Nothing was changed: run the turn again, or make runs wait for each other with exclusive().";
+      throw Object.assign(new Conflict(`${what} ${advice}`), { revision });
+    }
     if (!fold) return { unset: [SUMMARY, PYTHON_SUMMARY] };
     const data = summaryOf(state);
     const previous = data && { sessionId: this.#key.sessionId, mtime: 0, data };
-    // Another Session object, since a read would replace the ids that this write relies on.
-    const earlier = previous || nextIndex === 0 ? [] : (await this.#client.session(this.#log.name).read()).entries;
-    const entries = [...dataOf(earlier), ...fresh.map(({ data }) => /** @type {SessionStoreEntry} */ (data))];
+    const entries = previous || nextIndex === 0 ? added : [...await readStored(), ...added];
     const text = JSON.stringify(fold(previous, this.#key, entries).data);
     if (text.length > MAX_SUMMARY_LENGTH) return { unset: [SUMMARY, PYTHON_SUMMARY] };
     return { set: { [SUMMARY]: text }, unset: [PYTHON_SUMMARY] };

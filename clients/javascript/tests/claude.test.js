@@ -91,6 +91,56 @@ test("names and state are those that the Python store uses", async () => {
   assert.deepEqual([plain.listSessionSummaries, (await log.info()).state], [undefined, {}]);
 });
 
+const entry = (type, uuid, parentUuid, content = uuid) => ({
+  type,
+  uuid,
+  parentUuid,
+  timestamp: new Date().toISOString(),
+  message: { content },
+});
+const turn = (history, name) => [
+  entry("user", `ask ${name}`, history?.findLast(({ uuid }) => uuid).uuid ?? null),
+  entry("assistant", `answer ${name}`, `ask ${name}`),
+];
+
+for (const stores of ["two stores", "one store", "one store with a reader"]) {
+  for (const isFirstTurn of [false, true]) {
+    test(`the later of two ${isFirstTurn ? "first" : "resumed"} runs on ${stores} is rejected`, async () => {
+      const prefix = newPrefix();
+      const winner = storeAt(prefix);
+      const loser = stores === "two stores" ? storeAt(prefix) : winner;
+      const before = isFirstTurn ? [] : turn(null, "first");
+      await winner.append(CHAT, before);
+      const [won, lost] = [turn(await winner.load(CHAT), "winner"), turn(await loser.load(CHAT), "loser")];
+      await winner.append(CHAT, won);
+      await until(() => Date.now() > Date.parse(lost[0].timestamp));
+      if (stores.endsWith("reader")) await loser.load(CHAT);
+      for (const batch of [[lost[0]], [lost[0]], [lost[1]], [{ type: "last-prompt", leafUuid: lost[1].uuid }]]) {
+        await assert.rejects(loser.append(CHAT, batch), { name: "Conflict", message: /another run/ });
+      }
+      const again = turn(await loser.load(CHAT), "loser");
+      for (const each of again) await loser.append(CHAT, [each]);
+      assert.deepEqual(await winner.load(CHAT), [...before, ...won, ...again]);
+    });
+  }
+}
+
+test("a title, parallel calls and a return to an earlier message are no conflict", async () => {
+  const prefix = newPrefix();
+  const store = storeAt(prefix);
+  const first = turn(null, "first");
+  await store.append(CHAT, first);
+  await storeAt(prefix).append(CHAT, [{ type: "custom-title" }]);
+  const result = (call) => entry("user", `result ${call}`, call, [{ type: "tool_result" }]);
+  const calls = [turn(first, "calls")[0], entry("assistant", "a", "ask calls"), entry("assistant", "b", "a")];
+  await store.append(CHAT, calls);
+  await store.load(CHAT);
+  for (const call of ["b", "a"]) await store.append(CHAT, [result(call)]);
+  await store.load(CHAT);
+  await store.append(CHAT, turn(first, "edited"));
+  assert.equal((await store.load(CHAT)).length, 10);
+});
+
 test("a second run waits for the first, and sees all that it wrote", async () => {
   const store = storeAt(newPrefix());
   await Promise.all(["a", "b", "c"].map(async (name) => {

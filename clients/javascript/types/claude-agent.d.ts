@@ -6,7 +6,8 @@ export class RaftdSessionStore {
     /** @type {((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined} */
     listSessionSummaries: ((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined;
     /**
-     * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded.
+     * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded, and
+     * Conflict if the entries would hide a turn that another run has stored since.
      * @param {SessionKey} key @param {SessionStoreEntry[]} entries
      */
     append(key: SessionKey, entries: SessionStoreEntry[]): Promise<void>;
@@ -62,11 +63,11 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
         prefix: string;
         lease: import("./lease.js").Lease;
     }, renewals: Renewals, seconds: number);
-    /** Aborts when the lease is lost or the transcript has vanished. Pass it to `query`, which then stops. */
+    /** Aborts when the lease is lost, or the transcript has vanished or moved on. Pass it to `query`, which then stops. */
     abortController: AbortController;
     /** @type {import("./lease.js").Lease} */
     lease: import("./lease.js").Lease;
-    /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
+    /** The signal of `abortController`. Its reason is LeaseLost, NotFound or Conflict. */
     get signal(): AbortSignal;
     /** Waits for the appends in flight, restarts each TTL that the run has not, then lets the next run begin. */
     release(): Promise<void>;

@@ -6,8 +6,9 @@ export class ClaudeTranscript {
     /**
      * @param {import("./client.js").Client} client @param {string} name
      * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
+     * @param {boolean} isHeld Whether a single run uses the store.
      */
-    constructor(client: import("./client.js").Client, name: string, key: import("./claude-agent.js").SessionKey, options: import("./claude-agent.js").StoreOptions);
+    constructor(client: import("./client.js").Client, name: string, key: import("./claude-agent.js").SessionKey, options: import("./claude-agent.js").StoreOptions, isHeld: boolean);
     load(): Promise<import("./claude-agent.js").SessionStoreEntry[] | null>;
     /**
      * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id

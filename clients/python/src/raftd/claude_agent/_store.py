@@ -3,9 +3,9 @@
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from copy import copy
-from functools import partial
 from math import inf
 from typing import Self
+from weakref import WeakKeyDictionary
 
 from claude_agent_sdk import (
     SessionKey,
@@ -16,9 +16,12 @@ from claude_agent_sdk import (
 )
 
 from .. import AsyncClient, AsyncReplies, Lease, SessionInfo
-from .._conversations import Conversations, GuardedAdapter, Layout, LeaseSource, UserData
+from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData
+from .._session_views import KnownIds
+from .._session_writes import Write
 from . import _batches as batches
 from . import _summaries as summaries
+from ._branches import Branches
 from ._questions import question
 
 
@@ -33,6 +36,7 @@ class RaftdSessionStore(GuardedAdapter):
     ):
         self._conversations = Conversations(client, prefix, ttl, lease)
         self._identifier = batches.Identifier()
+        self._branches: WeakKeyDictionary[Conversation, Branches] = WeakKeyDictionary()
 
     @property
     def lease(self) -> Lease | None:
@@ -69,7 +73,8 @@ class RaftdSessionStore(GuardedAdapter):
             yield store
 
     async def append(self, key: SessionKey, entries: list[SessionStoreEntry]) -> None:
-        """Skips entries whose `uuid` is stored. Raises SessionChanged if the log has vanished since it was loaded."""
+        """Skips entries whose `uuid` is stored. Raises SessionChanged if the log has vanished since it was loaded, or
+        if the entries would hide a turn that another run has stored since."""
         if not entries:
             return
         name = self._name(key)
@@ -77,15 +82,26 @@ class RaftdSessionStore(GuardedAdapter):
             log = self._conversations.log(name, key["session_id"])
             if key.get("subpath") and not log.exists:
                 await self._conversations.log(self._main(key), key["session_id"]).check_not_vanished()
+            branches = None if key.get("subpath") else self._branches_of(log)
+
+            async def complete(known: KnownIds, write: Write) -> Write:
+                if branches:
+                    await branches.check(log, known, [message.data for message in write.append])
+                return await summaries.with_summary(log, key, known, write)
+
             with self._identifier.identified(name, entries) as messages:
-                await batches.append(log, messages, partial(summaries.with_summary, log, key))
+                await batches.append(log, messages, complete)
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
         """Returns the transcript, or None if it does not exist."""
         name = self._name(key)
         async with self._conversations.turn(name):
-            view = await self._conversations.log(name, key["session_id"]).load(cache_ids=True)
-        return None if view is None else view.data()
+            log = self._conversations.log(name, key["session_id"])
+            view = await log.load(cache_ids=True)
+            entries = None if view is None else view.data()
+            if not key.get("subpath"):
+                self._branches_of(log).note_load(entries or [], view.next_index if view else 0)
+        return entries
 
     async def list_sessions(self, project_key: str) -> list[SessionStoreListEntry]:
         """The main transcripts of the project."""
@@ -122,6 +138,9 @@ class RaftdSessionStore(GuardedAdapter):
         if view := await log.load():
             await log.replace([], lambda: None, view.rows[count]["index"])
         await self.load(key)
+
+    def _branches_of(self, log: Conversation) -> Branches:
+        return self._branches.setdefault(log, Branches(is_held=self.lease is not None))
 
     def _main(self, key: SessionKey | SessionListSubkeysKey) -> str:
         return self._conversations.name(key["project_key"], key["session_id"], "")
