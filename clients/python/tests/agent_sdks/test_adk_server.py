@@ -7,7 +7,7 @@ from fastapi.testclient import TestClient
 from google.adk.cli.fast_api import get_fast_api_app
 from guide import REPOSITORY
 from raftd import Client, InvalidRequest
-from raftd.google_adk import service_from_uri
+from raftd.google_adk import memory_service_from_uri, service_from_uri
 from testbed import manual
 
 from .adk import CHAT, event, in_loop, services
@@ -37,7 +37,7 @@ def test_the_server_stores_a_run_as_the_manual_configures_it(node, tmp_path, mon
     (tmp_path / "served" / "agent.py").write_text(AGENT)
     uri = re.search(r"--session_service_uri '(.+?)'", MANUAL.read_text())[1]
     uri = re.sub(r"127\.0\.0\.1:800\d", node.url.removeprefix("http://"), uri) + f"&timeout=50&prefix={web}/"
-    uris = {"session_service_uri": uri, "memory_service_uri": uri}
+    uris = {"session_service_uri": uri, "memory_service_uri": re.sub(r"ttl=\d+&", "", uri)}
     app = get_fast_api_app(agents_dir=str(tmp_path), **uris, web=web, use_local_storage=False)
     message = {"role": "user", "parts": [{"text": "Hello"}]}
     with TestClient(app, base_url="http://127.0.0.1") as browser:
@@ -66,6 +66,11 @@ def test_a_wrong_uri_is_rejected_and_not_shown(uri, message):
     with pytest.raises(ValueError, match=message) as caught:
         service_from_uri(uri)
     assert "secret" not in str(caught.value)
+
+
+def test_the_memory_service_rejects_a_ttl():
+    with pytest.raises(ValueError, match="memories do not expire"):
+        memory_service_from_uri("raftd://127.0.0.1:1?ttl=60")
 
 
 @in_loop

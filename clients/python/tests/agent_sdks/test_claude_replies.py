@@ -292,6 +292,13 @@ async def test_start_takes_only_what_the_model_accepts(client):
     assert await agent.finish(reply) == (["Noted."], []) and agent.world.prompts[-1].count(GREETING) == 4
 
 
+@with_client
+async def test_options_that_name_another_session_or_store_are_rejected(client):
+    for name, value in dict(resume="other", session_id="other", session_store=claude.InMemorySessionStore()).items():
+        with pytest.raises(ValueError, match=f"options.{name}"):
+            await Agent(client, **{name: value}).ask(GREETING)
+
+
 def test_a_citation_does_not_split_a_message():
     blocks = [{"text": "It is "}, {"text": "cold", "citations": [{}]}, {"text": "."}]
     entries = [{"type": "assistant", "message": {"id": "m", "content": [{"type": "text"} | each]}} for each in blocks]

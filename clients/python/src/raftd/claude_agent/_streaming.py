@@ -45,11 +45,22 @@ async def stream_reply(
     if not isinstance(held, RaftdSessionStore):
         raise TypeError(f"pass the store that exclusive() yields, not {type(held).__name__}")
     options = options or claude.ClaudeAgentOptions()
+    _check_options(options, held, key)
     given = await _messages(prompt)
     entries: list[Any] = await held.load(key) or []
     async with framework_run(reply, held.lease, len(entries), show_result) as run:
         with nullcontext() if run.start else removing_local_copy(key["session_id"], options, entries):
             return await _Turn(run, held, key, options, inner, entries).stream(given)
+
+
+def _check_options(options: claude.ClaudeAgentOptions, held: RaftdSessionStore, key: claude.SessionKey) -> None:
+    """Rejects those that `held` and `key` would override."""
+    for name in ("resume", "session_id"):
+        if getattr(options, name) not in (None, key["session_id"]):
+            raise ValueError(f"stream_reply runs the session {key['session_id']}, but options.{name} names another")
+    store = held if options.session_store is None else options.session_store
+    if not (isinstance(store, RaftdSessionStore) and store._main(key) == held._main(key)):
+        raise ValueError("stream_reply stores the transcript in `held`: omit options.session_store")
 
 
 async def _messages(prompt: str | AsyncIterable[dict[str, Any]] | None) -> list[dict[str, Any]]:

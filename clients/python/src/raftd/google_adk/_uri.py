@@ -26,7 +26,7 @@ def artifact_service_from_uri(uri: str, **_: object) -> RaftdArtifactService:
 
 
 def memory_service_from_uri(uri: str, **_: object) -> RaftdMemoryService:
-    """The factory of the memory service. It takes the same URI as `service_from_uri`, but memories ignore `ttl`."""
+    """The factory of the memory service. It takes the same URI as `service_from_uri`, without `ttl`."""
     client, prefix, _ttl = _parse(uri, "memory")
     return RaftdMemoryService(client, prefix=prefix)
 
@@ -41,6 +41,8 @@ def _parse(uri: str, kind: str) -> tuple[AsyncClient, str, float | None]:
     options = dict(parse_qsl(query, keep_blank_values=True))
     if not options.keys() <= set(OPTIONS):
         raise ValueError(f"the URI of the {kind} service has an unknown option: use only {', '.join(OPTIONS)}")
+    if kind == "memory" and "ttl" in options:
+        raise ValueError("memories do not expire: remove ttl from the URI of the memory service")
     tls = options.get("tls", "true" if options.keys() & {"authority", "token_file"} else "false")
     if tls not in ("true", "false"):
         raise ValueError(f"tls in the URI of the {kind} service must be true or false")
