@@ -205,6 +205,7 @@ class OpenAIChat(Chat):
             random.random() < 0.4 for _ in range(5)
         )
         self.show_result = random.choice(["if_empty", "always", "never"])
+        self.show_unchecked = random.random() < 0.5
         self.id = f"{self.name}/chat"
         self.session = openai_agents.RaftdSession(client, self.id) if client else SQLiteSession(self.id)
         self.result = None
@@ -287,7 +288,11 @@ class OpenAIChat(Chat):
     async def job(self, client, id, input):
         session, agent = openai_agents.RaftdSession(client, self.id), self.agent(self.plan)
         async with session.replies().reply(id, lease_ttl=LONG) as reply, session.exclusive(lease_ttl=LONG) as held:
-            options = {"session": self.wrapped(held), "show_result": self.show_result}
+            options = {
+                "session": self.wrapped(held),
+                "show_result": self.show_result,
+                "show_unchecked": self.show_unchecked,
+            }
             if self.passes_input and input not in QUESTIONS:
                 reason = {"reason": REASON} if self.gives_reason else {}
                 await openai_agents.resume_reply(reply, held, agent, input, **options, **reason)

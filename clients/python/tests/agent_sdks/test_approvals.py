@@ -14,7 +14,7 @@ from agents.testing import ModelStep, ScriptedModel, assistant_message, function
 from cryptography.fernet import Fernet
 from framework_replies import Framework
 from guide import REPOSITORY
-from raftd import Conflict, NotFound, Put, SessionChanged
+from raftd import Conflict, LeaseLost, NotFound, Put, SessionChanged
 from raftd.openai_agents import (
     PendingApproval,
     RaftdSession,
@@ -139,7 +139,8 @@ def test_a_newer_question_withdraws_an_approval(node):
             await shop.complete("c1")
         assert await shop.pending() == ["c2"]
         await shop.session.add_items([{"role": "user", "content": "Never mind"}])
-        assert await shop.pending() == [] and await load_paused(shop.session, shop.agent) is None
+        async with shop.held() as held:
+            assert await shop.pending() == [] and await load_paused(held, shop.agent) is None
         assert shop.mails == 0
 
     with_node(node, test)
@@ -173,6 +174,28 @@ def test_an_approval_leaves_the_reply_to_a_newer_question_open(node):
         await shop.replies.reply("newer").start()
         await shop.approve_all()
         assert (await shop.replies.reply("newer").read()).status == "open" and shop.mails == 0
+
+    with_node(node, test)
+
+
+def test_a_double_click_through_load_paused_pays_once(node):
+    async def test(client):
+        async def click():
+            async with shop.held() as held:
+                if state := await load_paused(held, shop.agent):
+                    state.approve(*state.get_interruptions())
+                    return (await Runner.run(shop.agent, state, session=held)).final_output
+
+        shop = Shop(client)
+        async with shop.held() as released:
+            await save_paused(released, (await Runner.run(shop.agent, "Refund it", session=released)).to_state())
+        with pytest.raises(ValueError, match="exclusive"):
+            await load_paused(shop.session, shop.agent)
+        with pytest.raises(LeaseLost):
+            await load_paused(released, shop.agent)
+        async with client.lease(shop.user) as lease:
+            assert await load_paused(RaftdSession(client, shop.session.session_id, lease=lease), shop.agent)
+        assert set(await asyncio.gather(click(), click())) == {"Done.", None} and shop.mails == 1
 
     with_node(node, test)
 
@@ -350,9 +373,10 @@ def test_a_large_run_is_stored_and_erased_with_its_user(node):
         user = RaftdSession.user(client, shop.user)
         await user.set_title(shop.session.session_id, "Refund")
         assert [each.title for each in (await user.conversations()).conversations] == ["Refund"]
-        loaded = await load_paused(shop.session, shop.agent)
-        loaded.reject(*loaded.get_interruptions())
-        result = await Runner.run(shop.agent, loaded, session=shop.session)
+        async with shop.held() as held:
+            loaded = await load_paused(held, shop.agent)
+            loaded.reject(*loaded.get_interruptions())
+            result = await Runner.run(shop.agent, loaded, session=held)
         assert result.context_wrapper.context == context and shop.mails == 0
         await user.delete()
         with pytest.raises(SessionChanged):

@@ -28,7 +28,7 @@ class StopAfterText(Trial):
 
     def __init__(self, chat, url):
         super().__init__(chat, url, "stop", Random(0))
-        self.keep_partial = True
+        self.keep_partial = chat.show_unchecked = True
 
     async def start(self, input):
         self.first_step = len(self.world.steps)

@@ -32,6 +32,7 @@ from . import _paused as paused
 from . import _state as states
 from ._calls import Calls
 from ._events import Events
+from ._guardrails import Guardrails
 from ._items import as_dict, open_calls, output_text, public
 from ._progress import Progress
 from ._records import Store
@@ -45,8 +46,18 @@ class Attempt(RunHooks[Any]):
     _responses: int
     """How many of the result's responses are accounted for."""
 
-    def __init__(self, run: Run, store: Store, calls: Calls, progress: Progress, inner: bool, options: dict[str, Any]):
+    def __init__(
+        self,
+        run: Run,
+        store: Store,
+        calls: Calls,
+        progress: Progress,
+        guardrails: Guardrails,
+        inner: bool,
+        options: dict[str, Any],
+    ):
         self._run = run
+        self._guardrails = guardrails
         self._store = store
         self._calls = calls
         self._progress = progress
@@ -81,10 +92,12 @@ class Attempt(RunHooks[Any]):
         self._responses = len(self._result.raw_responses)
         self._store.held._job_append = self._append
         try:
-            await Events(self._run).forward(self._result)
+            await Events(self._run, self._guardrails).forward(
+                self._result, None if isinstance(input, RunState) else agent
+            )
             await self._end_run()
         except (InputGuardrailTripwireTriggered, OutputGuardrailTripwireTriggered):
-            await self._run.reconcile(self._progress.shown)
+            await self._run.reconcile(self._guardrails.before_verdict(self._progress.shown))
             raise
         except UserError as error:
             # The SDK wraps the errors of tool hooks, but the type decides whether the job may run again.
@@ -104,6 +117,7 @@ class Attempt(RunHooks[Any]):
 
     async def on_llm_start(self, context: Any, agent: Agent[Any], system_prompt: str | None, input_items: Any) -> None:
         await self._record_turn([])
+        await self._guardrails.note_turn(agent)
         if self._progress.handoffs and agent is not self._agent_of_turn and self._store.session is not self._store.held:
             # A wrapper's compaction may have changed the position that `ends_within_a_run` compares.
             await self._progress.save(self._store, [])
@@ -147,7 +161,10 @@ class Attempt(RunHooks[Any]):
             await self._calls.end(context.tool_call_id, output)
             if is_agent and self._inner and self._turn is not None:
                 self._turn.append(output_text(result))
-                await self._run.complete(object(), output_text(result))
+                if self._guardrails.holds_text_of(agent):
+                    await self._guardrails.note_turn(agent)
+                else:
+                    await self._run.complete(object(), output_text(result))
         await self._hooks.on_tool_end(context, agent, tool, result)
 
     async def on_handoff(self, context: Any, from_agent: Agent[Any], to_agent: Agent[Any]) -> None:
@@ -238,7 +255,7 @@ class Attempt(RunHooks[Any]):
             progress.status = "paused"
             progress.paused = paused.serialized(self._result.to_state())
         elif self._answer is not None:
-            progress.status = "finished" if self._has_passed_guardrails() else "blocked"
+            progress.status = "finished" if self._guardrails.have_accepted(self._result) else "blocked"
             progress.runner = {"result": self._answer} if progress.status == "finished" else {}
         else:
             progress.status = "running"
@@ -253,8 +270,3 @@ class Attempt(RunHooks[Any]):
         if buffered := held._buffered:
             held._buffered = []
             await held._mutate(lambda log: log.write(append=buffered))
-
-    def _has_passed_guardrails(self) -> bool:
-        shared = states.setting(self._options, "output_guardrails") or []
-        passed = sum(not each.output.tripwire_triggered for each in self._result.output_guardrail_results)
-        return passed >= len(self._result.current_agent.output_guardrails) + len(shared)

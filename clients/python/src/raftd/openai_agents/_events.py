@@ -5,10 +5,11 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from typing import Any, cast
 
-from agents import RunResultStreaming, StreamEvent
+from agents import Agent, RunResultStreaming, StreamEvent
 
 from .._async.holding import despite_cancellation
 from .._conversations.run import Run
+from ._guardrails import Guardrails
 from ._items import public
 
 TEXT_EVENTS = ("response.output_text.delta", "response.refusal.delta")
@@ -16,19 +17,25 @@ PUBLIC_EVENTS = ("message_output_created", "tool_called", "tool_output")
 
 
 class Events:
-    def __init__(self, run: Run):
+    def __init__(self, run: Run, guardrails: Guardrails):
         self._run = run
+        self._guardrails = guardrails
+        self._is_guarded = False
+        self._withheld: list[str] = []
+        """The messages of guarded agents. The job shows them when the run pauses or finishes."""
         self._streamed: dict[object, object] = {}
         """The ids of the messages whose whole text is due, by the provider's ids, which may repeat or be absent."""
 
-    async def forward(self, result: RunResultStreaming) -> None:
+    async def forward(self, result: RunResultStreaming, asked: Agent[Any] | None) -> None:
+        """`asked` is the first agent, unless the run continues from a state."""
+        await self._on_agent(result.current_agent)
+        waiting: list[StreamEvent] = []
         async with aclosing(cast(AsyncGenerator[StreamEvent, None], result.stream_events())) as events:
             try:
                 async for event in events:
-                    if event.type == "raw_response_event":
-                        await self._on_model_event(event.data)
-                    elif event.type == "run_item_stream_event" and event.name in PUBLIC_EVENTS:
-                        await self._on_item(event.item.raw_item)
+                    waiting.append(event)
+                    while waiting and not (asked and self._guardrails.holds_output(asked, result)):
+                        await self._on_event(waiting.pop(0))
             except BaseException:
                 # The run is a task of its own, which would go on to call tools.
                 result.cancel()
@@ -39,6 +46,19 @@ class Events:
                 raise
         if result.run_loop_exception is not None:
             raise result.run_loop_exception
+
+    async def _on_event(self, event: StreamEvent) -> None:
+        if event.type == "agent_updated_stream_event":
+            await self._on_agent(event.new_agent)
+        elif event.type == "raw_response_event" and not self._is_guarded:
+            await self._on_model_event(event.data)
+        elif event.type == "run_item_stream_event" and event.name in PUBLIC_EVENTS:
+            await self._on_item(event.item.raw_item)
+
+    async def _on_agent(self, agent: Agent[Any]) -> None:
+        self._is_guarded = self._guardrails.holds_text_of(agent)
+        while self._withheld and not self._is_guarded:
+            await self._run.complete(object(), self._withheld.pop(0))
 
     async def _on_model_event(self, event: Any) -> None:
         if event.type in TEXT_EVENTS and event.delta:
@@ -56,5 +76,7 @@ class Events:
         for each in public([item]):
             if not isinstance(each, str):
                 await self._run.add(each)
+            elif self._is_guarded:
+                self._withheld.append(each)
             elif each:
                 await self._run.complete(self._streamed.pop(next(iter(self._streamed), None), object()), each)

@@ -14,6 +14,7 @@ from . import _paused as paused
 from . import _state as states
 from ._attempt import Attempt
 from ._calls import Calls
+from ._guardrails import Guardrails
 from ._items import after_question, identity, public
 from ._progress import Progress, ends_within_a_run
 from ._records import Store
@@ -23,7 +24,14 @@ class Job:
     _calls: Calls
 
     def __init__(
-        self, reply: AsyncReply, run: Run, store: Store, agent: Agent[Any], inner: bool, options: dict[str, Any]
+        self,
+        reply: AsyncReply,
+        run: Run,
+        store: Store,
+        agent: Agent[Any],
+        inner: bool,
+        show_unchecked: bool,
+        options: dict[str, Any],
     ):
         self._reply = reply
         self._run = run
@@ -32,6 +40,7 @@ class Job:
         self._agent = agent
         self._inner = inner
         self._options = options
+        self._guardrails = Guardrails(run, options, show_unchecked)
         self._progress = Progress(run.id)
         self._start: int | None = run.notes.get("start", run.start)
         """The index of the run's first item. None while the conversation is being prepared."""
@@ -40,7 +49,7 @@ class Job:
         self._calls = await Calls.load(self._store)
         if self._run.is_rerun:
             self._progress = await Progress.recover(self._store, self._run.id, self._start)
-            await self._run.reconcile(self._progress.shown)
+            await self._run.reconcile(self._guardrails.before_verdict(self._progress.shown))
         progress = self._progress
         result = await self._advance(input, truncate, given)
         while progress.status == "paused":
@@ -119,7 +128,8 @@ class Job:
         return await self._attempt().stream(self._agent, state)
 
     def _attempt(self, **options: Any) -> Attempt:
-        return Attempt(self._run, self._store, self._calls, self._progress, self._inner, self._options | options)
+        options = self._options | options
+        return Attempt(self._run, self._store, self._calls, self._progress, self._guardrails, self._inner, options)
 
     async def _paused_run(self, even_obsolete: bool = False) -> states.State | None:
         options = {"context_override": self._options.get("context")}

@@ -44,8 +44,10 @@ async def save_paused(
     session: RaftdSession, state: RunState[Any, Any], *, cipher: Cipher | None = None, **options: Any
 ) -> None:
     """Stores a paused run of any size atomically. It is pending until the conversation's items change, and expires and
-    is deleted with the conversation. The state includes the history: to encrypt it, pass a Fernet as `cipher`. The
-    `options` are those of `RunState.to_string`."""
+    is deleted with the conversation. The state includes the history, so the run of an EncryptedSession needs a
+    `cipher`, such as that session's. The `options` are those of `RunState.to_string`."""
+    if cipher is None and await is_encrypted(session):
+        raise ValueError(f"session {session.name} is encrypted, and its paused run contains the history. Pass cipher=.")
     await store(session, serialized(state, **options), cipher, None)
 
 
@@ -77,9 +79,20 @@ async def store(session: RaftdSession, run: dict[str, Any], cipher: Cipher | Non
 async def load_paused(
     session: RaftdSession, agent: Agent[Any], *, cipher: Cipher | None = None, **options: Any
 ) -> RunState[Any, Any] | None:
-    """Returns the conversation's pending run, or None. `agent` is the one that the run began with. The `options` are
-    those of `RunState.from_string`."""
-    return await load(session, agent, cipher, options, even_obsolete=False)
+    """Returns the conversation's pending run, or None. `session` is what `exclusive` yields, or has another lease:
+    resume the run while that is held. `agent` is the one that the run began with. The `options` are those of
+    `RunState.from_string`."""
+    check_unwrapped(session)
+    if (lease := session._claim) is None:
+        raise ValueError(
+            f"session {session.name}: without a lease, two callers could resume its paused run, and run a tool twice. "
+            "Pass the session that exclusive() yields, or call pending_approvals() to list the calls."
+        )
+    state = await load(session, agent, cipher, options, even_obsolete=False)
+    if state is not None:
+        # The run's first write follows its tools, too late to notice that the lease has ended.
+        await _logs(session)[0].renew(lease=lease)
+    return state
 
 
 async def load(
@@ -138,6 +151,12 @@ async def discard(session: RaftdSession) -> None:
     _, log = _logs(session)
     if await log.info() is not None:
         await log.delete(lease=session._claim)
+
+
+async def is_encrypted(session: RaftdSession) -> bool:
+    """Whether an EncryptedSession has written the last item."""
+    last = await _logs(session)[0].latest()
+    return last is not None and isinstance(last.data, dict) and "__enc__" in last.data
 
 
 def pointer(session: RaftdSession) -> AsyncSession:

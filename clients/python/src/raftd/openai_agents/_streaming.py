@@ -27,6 +27,7 @@ async def stream_reply(
     truncate: int | None = None,
     inner: bool = False,
     show_result: ShowResult = "if_empty",
+    show_unchecked: bool = False,
     **options: Any,
 ) -> RunResultStreaming | None:
     """Runs `Runner.run_streamed` with these `options`, and writes its text and tool activity to the reply. `held` is
@@ -35,11 +36,15 @@ async def stream_reply(
     readers also get the answers of agents that are called as tools. `show_result` says when they get the result of a
     tool that ends the run: if the reply would otherwise have no text, `"always"` or `"never"`.
 
+    Text waits until the guardrails have passed, so an agent with an output guardrail streams no tokens. With
+    `show_unchecked`, readers get the tokens at once, and a reset if a guardrail then trips.
+
     A rerun of the job continues after the stored items, and returns None if the run had finished. A run that needs an
     approval is stored as by `save_paused`, and readers get the activity `approval`."""
     check(truncate=truncate)
     async with await _run_of(reply, held, show_result) as run:
-        return await Job(reply, run, Store(held, session), agent, inner, options).complete(input, truncate, {})
+        job = Job(reply, run, Store(held, session), agent, inner, show_unchecked, options)
+        return await job.complete(input, truncate, {})
 
 
 async def resume_reply(
@@ -52,13 +57,15 @@ async def resume_reply(
     reason: str | None = None,
     inner: bool = False,
     show_result: ShowResult = "if_empty",
+    show_unchecked: bool = False,
     **options: Any,
 ) -> RunResultStreaming | None:
     """Like `decide` and `stream_reply`, in a reply that you have started. Raises NotFound unless the calls are pending.
     After a crash a tool may run again, with the same call id."""
     given = checked(decisions, reason)
     async with await _run_of(reply, held, show_result) as run:
-        return await Job(reply, run, Store(held, session), agent, inner, options).complete(None, None, given)
+        job = Job(reply, run, Store(held, session), agent, inner, show_unchecked, options)
+        return await job.complete(None, None, given)
 
 
 async def _run_of(reply: AsyncReply, held: RaftdSession, show_result: ShowResult) -> AbstractAsyncContextManager[Run]:

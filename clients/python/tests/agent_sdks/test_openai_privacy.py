@@ -1,0 +1,120 @@
+"""What readers and the cluster must not get of an OpenAI run."""
+
+import asyncio
+from contextlib import suppress
+
+import pytest
+from agents import (
+    Agent,
+    GuardrailFunctionOutput,
+    InputGuardrail,
+    InputGuardrailTripwireTriggered,
+    OutputGuardrail,
+    OutputGuardrailTripwireTriggered,
+)
+from agents.testing import ScriptedModel, assistant_message, function_call
+from raftd import AsyncReply
+from replies import crash, shown
+
+from .test_openai_replies import Desk
+from .test_replies import with_node
+
+
+@pytest.fixture
+def written(monkeypatch):
+    """Each text that a reply gets, even if it is withdrawn before a reader sees it."""
+    texts, write = [], AsyncReply.write
+
+    async def record(reply, data):
+        texts.extend([data] if isinstance(data, str) else [])
+        await write(reply, data)
+
+    monkeypatch.setattr(AsyncReply, "write", record)
+    return texts
+
+
+def says(text, *tools):
+    return [
+        assistant_message(text, item_id=text),
+        *(function_call(each, {"input": ""}, call_id=each) for each in tools),
+    ]
+
+
+@pytest.mark.parametrize("is_blocked", [True, False])
+@pytest.mark.parametrize("owner", ["agent", "run_config", "successor", "caller of an agent"])
+@pytest.mark.parametrize("crashes", [False, True])
+def test_text_waits_for_an_output_guardrail(node, written, owner, is_blocked, crashes):
+    async def check(*_):
+        await desk.reach("in the guardrail")
+        assert "4111" not in "".join(written)
+        return GuardrailFunctionOutput(None, is_blocked)
+
+    async def test(client):
+        nonlocal desk
+        desk, guardrails = Desk(client), [OutputGuardrail(check)]
+        desk.agent.model = ScriptedModel([says("4111?", "mail"), says("4111."), says("4111.")])
+        if owner == "run_config":
+            desk.options = {"run_config": {"output_guardrails": guardrails}}
+        else:
+            desk.agent.output_guardrails = guardrails
+        if owner == "successor":
+            desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi", "transfer_to_desk")]))
+        elif owner == "caller of an agent":
+            desk.agent.tools = [Agent("mail", model=ScriptedModel([says("4111!")])).as_tool("mail", "Mails.")]
+            desk.options = {"inner": True}
+        id = await desk.start("Go", keep_partial=True)
+        if crashes:
+            await crash(await desk.stalled_job(id, "in the guardrail"))
+        with suppress(OutputGuardrailTripwireTriggered):
+            await desk.job(id)
+        info = await desk.reply.read()
+        if is_blocked:
+            assert info.status == "failed" and "4111" not in str([written, await desk.replies.pending()])
+        else:
+            expected = ["Hi"] * (owner == "successor") + ["4111?"] + ["4111!"] * ("inner" in desk.options) + ["4111."]
+            assert (info.status, info.text.split()) == ("complete", expected)
+
+    desk = None
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("how", ["show_unchecked", "handoff"])
+def test_text_that_no_guardrail_holds_arrives_before_the_end(node, written, how):
+    async def test(client):
+        desk = Desk(client, show_unchecked=how == "show_unchecked")
+        desk.agent.model = ScriptedModel([says("One.", "mail"), says("Two.")])
+        if how == "handoff":
+            desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi.", "transfer_to_desk")]))
+        desk.agent.output_guardrails = [OutputGuardrail(lambda *_: GuardrailFunctionOutput(None, False))]
+        await desk.ask("Go")
+        parts, _ = await shown(desk.reply)
+        assert parts[0].endswith("One.") and "".join(written).split() == ["Hi."] * (how == "handoff") + ["One.", "Two."]
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("is_blocked", [True, False])
+def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
+    class Model(ScriptedModel):
+        async def stream_response(self, *arguments, **options):
+            async for event in super().stream_response(*arguments, **options):
+                yield event
+                if event.type == "response.output_text.done":
+                    has_answered.set()
+
+    async def check(*_):
+        await has_answered.wait()
+        for _ in range(100):
+            await asyncio.sleep(0)
+        return GuardrailFunctionOutput(None, is_blocked)
+
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.model = Model([says("4111.")])
+        desk.agent.input_guardrails = [InputGuardrail(check)]
+        with suppress(InputGuardrailTripwireTriggered):
+            await desk.ask("Go")
+        assert "".join(written) == ("" if is_blocked else "4111.")
+
+    has_answered = asyncio.Event()
+    with_node(node, test)
