@@ -16,11 +16,31 @@ export const pointerTtl = (needed, replyTtl) => needed === null ? null : Math.ma
  * @returns {import("./entries.js").Changes}
  */
 export function settling(hasEntries, state, replyTtl) {
-  if (hasEntries) return { unset: ["reply"], ttl: state.pending_ttl ?? null };
-  return { unset: ["reply", "pending_ttl", "delivery", "decisions"], ttl: pointerTtl(0, replyTtl) };
+  if (hasEntries) return { unset: ["reply", "next"], ttl: state.pending_ttl ?? null };
+  return { unset: ["reply", "next", "pending_ttl", "delivery", "decisions"], ttl: pointerTtl(0, replyTtl) };
 }
 
-/** @param {string} reply @param {unknown} message */
-export async function partialEntry(reply, message) {
-  return { data: { id: await uniqueId(), reply, message, is_partial: true } };
+/** @param {string} reply @param {unknown} message @param {boolean} isEncrypted */
+export async function partialEntry(reply, message, isEncrypted) {
+  return { data: { id: await uniqueId(), reply, message, is_partial: true, ...isEncrypted && { encrypted: true } } };
+}
+
+/**
+ * The reply that becomes the current one when that has ended.
+ * @param {Record<string, any> | null | undefined} state @returns {string | undefined}
+ */
+export const waitingOf = (state) => state?.next?.after && state.next.after === state.reply ? state.next.id : undefined;
+
+/**
+ * The number of entries at the end of the log that the current reply must leave to the next.
+ * @param {Record<string, any>} state @returns {number}
+ */
+export const waitingCount = (state) => waitingOf(state) ? state.next.count : 0;
+
+/**
+ * Only Python has the ciphers.
+ * @param {string} name @param {Record<string, any> | null | undefined} marked A reply's state, or a pending entry.
+ */
+export function checkIsPlain(name, marked) {
+  if (marked?.encrypted) throw new TypeError(`session ${name}: it is encrypted. Use Python's replies(cipher=…).`);
 }

@@ -1,8 +1,10 @@
 // A reply as server-sent events for a browser.
 
 import { Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable } from "./errors.js";
+import { checkIsPlain } from "./pending.js";
 import { KEEPALIVE } from "./reply-formats.js";
-import { isUnattended, outcomeOf, OVERDUE, timeoutOf } from "./reply-log.js";
+import { OVERDUE } from "./reply-log.js";
+import { isUnattended, outcomeOf, timeoutOf } from "./reply-outcomes.js";
 import { Deadline, forwardAbort, sleep } from "./time.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
@@ -91,6 +93,7 @@ export class ReplyEvents {
 
   async #review() {
     const info = await this.#reply.log.info();
+    checkIsPlain(this.#reply.log.name, info?.state);
     if (info) this.#pause = Math.min(KEEPALIVE_SECONDS, timeoutOf(info));
     if (info && this.#unattended.revision !== info.revision) this.#unattended.since = performance.now();
     this.#unattended.revision = info && isUnattended(info) ? info.revision : null;

@@ -2,7 +2,7 @@
 //
 // Closing the reply's log decides how the reply ends. Settling then copies the result into the conversation, in the write
 // that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that
-// log is closed or gone.
+// log is closed or gone. If a reply waits for this one, the same write moves the pointer to it.
 
 import { checkCapacity, growthOf, sizeOf } from "./capacity.js";
 import { isMismatch, retryOnMismatch } from "./conversation.js";
@@ -10,8 +10,9 @@ import { encodeEntry } from "./entries.js";
 import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter, ReplyError, Unavailable } from "./errors.js";
 import { stringify } from "./json.js";
 import { nextHolder } from "./lease.js";
-import { partialEntry, pointerTtl, settling } from "./pending.js";
+import { partialEntry, pointerTtl, settling, waitingCount, waitingOf } from "./pending.js";
 import { Layout } from "./queue-layout.js";
+import { closeReason, isUnattended, messageOf, outcomeOf, timeoutOf } from "./reply-outcomes.js";
 import { IMPOSSIBLE_REVISION } from "./reply-pieces.js";
 import { uniqueId } from "./runtime.js";
 import { segment } from "./wire.js";
@@ -26,9 +27,7 @@ import { segment } from "./wire.js";
 
 /** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
 export const ATTACHED = "/@raftd/";
-export const MESSAGE_ID = "message";
 export const OVERDUE = "no job has worked on it";
-const MAX_REASON_BYTES = 512;
 /** The least TTL of an open reply's log if it has a job, which may wait behind a backlog. */
 const QUEUED_TTL = 86400;
 
@@ -76,16 +75,24 @@ export class ReplyLog {
       const chat = await this.#head();
       // In this order: while the log is open, only the pointer shows an earlier attempt's success.
       const info = await this.log.info();
-      if (pointerOf(chat.state) === this.id || info?.closed) return null;
+      if (this.#isNamedIn(chat.state) || info?.closed) return null;
       if (guard === "*" ? !chat.revision : String(guard ?? chat.revision) !== String(chat.revision)) return chat;
-      const changes = this.storesMessage ? question : await this.#withPendingTtl(question, chat, state, ttl);
-      const write = { ...changes, set: { ...changes.set, reply: this.id } };
       const current = pointerOf(chat.state);
-      if (current) await this.#sibling(current).#checkSuccessor(write, chat);
+      const mustWait = await this.#isDeciding(current);
+      const needsTtl = mustWait || Boolean(state.keep_partial);
+      const changes = this.storesMessage ? question : await this.#withPendingTtl(question, chat, needsTtl, ttl);
+      const next = { id: this.id, after: current, count: waitingCount(chat.state) };
+      const write = mustWait
+        ? { ...changes, set: { ...changes.set, next } }
+        : { ...changes, set: { ...changes.set, reply: this.id }, ...!this.storesMessage && { unset: ["next"] } };
+      const previous = mustWait ? waitingOf(chat.state) : current;
+      if (previous) await this.#sibling(previous).#checkSuccessor(write, chat);
       if (!info) await this.log.write({ set: { ...state, ...queued.set }, ttl, ifRevision: 0 });
       else if (!hasLog && !info.writer) await this.#countStarts(info, 1, queued);
       hasLog = true;
-      await this.chat.write({ ...write, ifRevision: await this.#supersede(chat, (guard ?? "*") !== "*") });
+      if (mustWait && previous) await this.#sibling(previous).end("superseded");
+      const ifRevision = mustWait ? chat.revision : await this.#supersede(chat, (guard ?? "*") !== "*");
+      await this.chat.write({ ...write, ifRevision });
       return null;
     }).catch(async (error) => {
       if (!(error instanceof Unavailable || error?.outcomeUnknown)) await withdraw();
@@ -96,6 +103,15 @@ export class ReplyLog {
     const problem = conflict.revision ? `is at revision ${conflict.revision} now` : "does not exist";
     const message = `start reply ${this.log.name}: the conversation ${problem}. Nothing was stored: read it again.`;
     throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: conflict.revision });
+  }
+
+  /**
+   * Whether that reply is open and carries out a decision, so that a new one waits for its end.
+   * @param {string | undefined} current
+   */
+  async #isDeciding(current) {
+    const info = current && !this.storesMessage ? await this.#sibling(current).log.info() : null;
+    return Boolean(info && !info.closed && ["decides", "decided"].some((name) => name in (info.state ?? {})));
   }
 
   /**
@@ -129,7 +145,7 @@ export class ReplyLog {
   async #withdraw() {
     await retryOnMismatch(async () => {
       const info = await this.log.info();
-      if (info && !info.closed && !await this.isCurrent()) await this.#countStarts(info, -1);
+      if (info && !info.closed && !await this.isStarted()) await this.#countStarts(info, -1);
     });
   }
 
@@ -143,12 +159,12 @@ export class ReplyLog {
   }
 
   /**
-   * @param {import("./reply.js").Question} question @param {Transcript} chat @param {Record<string, unknown>} state
+   * @param {import("./reply.js").Question} question @param {Transcript} chat @param {boolean} needsTtl
    * @param {number} replyTtl @returns {Promise<import("./reply.js").Question>}
    */
-  async #withPendingTtl({ keys, ttl }, chat, state, replyTtl) {
+  async #withPendingTtl({ keys, ttl }, chat, needsTtl, replyTtl) {
     const hasEntries = chat.entries.length > 0;
-    if (!hasEntries && !state.keep_partial) return { keys, ttl: pointerTtl(0, replyTtl) };
+    if (!hasEntries && !needsTtl) return { keys, ttl: pointerTtl(0, replyTtl) };
     if (ttl === undefined) ttl = this.#adapterTtl ?? chat.state.pending_ttl ?? await this.#conversationTtl();
     const seconds = ttl === null ? null : Number(ttl);
     return { keys, set: { pending_ttl: seconds }, ttl: pointerTtl(hasEntries ? seconds : 0, replyTtl) };
@@ -188,20 +204,37 @@ export class ReplyLog {
    * @param {ReplyStatus} status @param {string | null} [reason] @param {Integer} [revision]
    */
   async end(status, reason, revision) {
-    if (await this.isCurrent()) await this.log._stopAt(closeReason(status, reason), revision ?? "*");
-    return await this.settle(await this.log.info());
+    const { state } = await this.#head();
+    if (this.#isNamedIn(state)) await this.log._stopAt(closeReason(status, reason), revision ?? "*");
+    const info = await this.log.info();
+    if (info?.closed && !this.storesMessage && waitingOf(state) === this.id) await this.#release(info);
+    return await this.settle(info);
   }
 
   /**
    * Settles a reply that has ended, and fails one that has had no job for too long.
    * @param {SessionInfo | null} info @param {number} waited How long the caller has seen it without a job.
+   * @returns {Promise<Outcome>}
    */
   async review(info, waited = 0) {
     if (!info || !isUnattended(info)) return await this.settle(info);
     // On the cluster's clock, and up to 30 s too low.
     const idle = (info.ttl ?? 0) - (info.expiresIn ?? 0);
     const isOverdue = Math.max(waited, idle) >= timeoutOf(info) && !await this.#hasQueuedJob(info);
-    return await (isOverdue ? this.end("failed", OVERDUE, info.revision) : this.settle(info));
+    const predecessor = isOverdue && await this.predecessor();
+    if (isOverdue && !predecessor) return await this.end("failed", OVERDUE, info.revision);
+    // The timeout of a waiting reply begins with its turn. A token that can only read leaves the writes to others.
+    if (predecessor) {
+      await predecessor.review(await predecessor.log.info())
+        .catch((error) => error instanceof Forbidden || Promise.reject(error));
+    }
+    return await this.settle(info);
+  }
+
+  /** The reply for which this one waits. */
+  async predecessor() {
+    const state = this.storesMessage ? null : (await this.chat.info())?.state;
+    return state && waitingOf(state) === this.id ? this.#sibling(state.reply) : null;
   }
 
   /**
@@ -239,19 +272,21 @@ export class ReplyLog {
     });
   }
 
-  async isCurrent() {
-    return pointerOf((await this.#head()).state) === this.id;
+  /** Whether it is the current reply, or waits for that. */
+  async isStarted() {
+    return this.#isNamedIn((await this.#head()).state);
+  }
+
+  /** @param {Record<string, any>} state */
+  #isNamedIn(state) {
+    return pointerOf(state) === this.id || (!this.storesMessage && waitingOf(state) === this.id);
   }
 
   /** @param {SessionInfo | null} info @param {Transcript} chat */
   async #store(info, chat) {
     let outcome = outcomeOf(info);
     const state = info?.state ?? {};
-    if (info && (state.log_ttl ?? info.ttl) !== info.ttl) {
-      await this.log.write({ ttl: state.log_ttl, ifExists: true });
-      info = { ...info, ttl: state.log_ttl };
-    }
-    if (info && outcome.status !== "complete") await this.#fence(state.leases ?? []);
+    info &&= await this.#release(info);
     const isKept = outcome.status === "complete" ? this.storesMessage : state.keep_partial && !state.rejected;
     const message = isKept && await this.#message(outcome);
     if (message) {
@@ -271,12 +306,25 @@ export class ReplyLog {
     return outcome;
   }
 
+  /**
+   * Gives a closed log its final TTL, and fences the job of an incomplete reply.
+   * @param {SessionInfo} info
+   */
+  async #release(info) {
+    const ttl = info.state?.log_ttl ?? info.ttl;
+    if (ttl !== info.ttl) await this.log.write({ ttl, ifExists: true });
+    if (outcomeOf(info).status !== "complete") await this.#fence(info.state?.leases ?? []);
+    return { ...info, ttl };
+  }
+
   /** @param {Outcome} outcome @returns {Promise<EncodedEntry | null>} */
   async #message(outcome) {
     const contents = await this.log.read({ emptyIfAbsent: false });
     if (!contents) return null;
     const data = messageOf(outcome, contents.entries);
-    if (!this.storesMessage) return data.content.trim() ? encodeEntry(await partialEntry(this.id, data)) : null;
+    if (!this.storesMessage) {
+      return data.content.trim() ? encodeEntry(await partialEntry(this.id, data, "encrypted" in contents.state)) : null;
+    }
     try {
       return encodeEntry({ id: this.id, data });
     } catch (error) {
@@ -294,9 +342,24 @@ export class ReplyLog {
 
   /** @param {Transcript} chat @param {EncodedEntry[]} messages @param {SessionInfo | null} info */
   async #removePointer(chat, messages, info) {
-    const hasEntries = chat.entries.length + messages.length > 0;
-    const changes = this.storesMessage ? { unset: ["reply"] } : settling(hasEntries, chat.state, info?.ttl ?? 0);
-    await this.chat._writeEncoded(messages, { ...changes, ifRevision: chat.revision });
+    const ifRevision = chat.revision;
+    if (this.storesMessage) return await this.chat._writeEncoded(messages, { unset: ["reply"], ifRevision });
+    const waiting = waitingOf(chat.state);
+    const changes = waiting && await this.#sibling(waiting).#restartTimeout()
+      ? { set: { reply: waiting }, unset: ["next", "decisions"] }
+      : settling(chat.entries.length + messages.length > 0, chat.state, info?.ttl ?? 0);
+    // A partial text precedes the questions that have waited for its reply.
+    const last = messages.length && waitingCount(chat.state);
+    const later = last ? (await this.chat.read({ last })).entries.map(({ data }) => encodeEntry({ data })) : [];
+    const truncate = last ? chat.nextIndex - last : undefined;
+    return await this.chat._writeEncoded([...messages, ...later], { ...changes, truncate, ifRevision });
+  }
+
+  /** Returns whether the reply is open. */
+  async #restartTimeout() {
+    const info = await this.log.info();
+    if (info && isUnattended(info)) await this.log.write({ ttl: info.ttl, ifExists: true });
+    return Boolean(info && !info.closed);
   }
 
   /** @param {[string, Integer][]} held */
@@ -319,46 +382,10 @@ export const pointerLogOf = (conversation) => `${conversation}${ATTACHED}replies
 /** @param {Record<string, any> | null | undefined} state @returns {string | undefined} */
 export const pointerOf = (state) => typeof state?.reply === "string" ? state.reply : undefined;
 
-/** @param {SessionInfo} info */
-export const isUnattended = (info) => !info.closed && (!info.writer || info.writer.lost);
-
-/** @param {SessionInfo} info @returns {number} */
-export const timeoutOf = (info) => info.state?.timeout ?? Infinity;
-
-/** @param {ReplyStatus} status @param {string | null} [reason] */
-export function closeReason(status, reason) {
-  const bytes = new Uint8Array(MAX_REASON_BYTES);
-  const { written } = new TextEncoder().encodeInto(reason ? `${status}: ${reason}` : status, bytes);
-  return new TextDecoder().decode(bytes.subarray(0, written));
-}
-
 /**
  * The text of an arbitrary error may quote a prompt or a key.
  * @param {unknown} error
  */
 export function publicReason(error) {
   return error instanceof ReplyError ? error.message : error instanceof Error ? error.name : "Error";
-}
-
-/** @param {SessionInfo | null} info @returns {Outcome} */
-export function outcomeOf(info) {
-  if (!info?.closed) return { status: info ? "open" : "gone", reason: null };
-  const { stopped, reason } = info.closed;
-  if (!stopped) return { status: info.state?.rejected ? "failed" : "complete", reason: info.state?.rejected ?? null };
-  const [, status, detail] = /^(stopped|superseded|failed)(?:: (.*))?$/s.exec(reason ?? "") ?? [];
-  return status
-    ? { status: /** @type {ReplyStatus} */ (status), reason: detail || null }
-    : { status: "stopped", reason };
-}
-
-/** @param {import("./entries.js").Entry[]} entries */
-export function textOf(entries) {
-  return entries.map(({ id, data }) => id === undefined && typeof data === "string" ? data : "").join("");
-}
-
-/** @param {Outcome} outcome @param {import("./entries.js").Entry[]} entries */
-function messageOf(outcome, entries) {
-  const message = { role: "assistant", content: textOf(entries) };
-  if (outcome.status !== "complete") return { ...message, ...outcome };
-  return entries.at(-1)?.id === MESSAGE_ID ? entries.at(-1)?.data : message;
 }

@@ -3,11 +3,14 @@
 import { check, FUNCTION, guardOf, REASON, rejectOptions, TEXT } from "./arguments.js";
 import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
-import { checkOptions, takeNoOptions, warnOnce } from "./options.js";
+import { checkOptions, takeNoOptions } from "./options.js";
+import { checkIsPlain } from "./pending.js";
 import { ReplyEvents } from "./reply-events.js";
 import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
-import { closeReason, MESSAGE_ID, pointerOf, publicReason, ReplyLog, textOf } from "./reply-log.js";
+import { pointerOf, publicReason, ReplyLog } from "./reply-log.js";
+import { closeReason, MESSAGE_ID, textOf } from "./reply-outcomes.js";
 import { Pieces } from "./reply-pieces.js";
+import { awaitTurn } from "./reply-turn.js";
 import { forwardAbort } from "./time.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
@@ -59,6 +62,7 @@ export class Reply {
    * Supersedes the conversation's open reply. Then one `Session.write` with these options stores the question, and makes
    * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
    * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
+   * A reply that carries out a decision, such as an approval, is not superseded: this one's job begins after its end.
    * Readers fail a reply that has had no job for `timeout` seconds (60).
    * The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an error
    * in `run` leaves it open for the next attempt, except ReplyError.
@@ -74,9 +78,10 @@ export class Reply {
     if (!(timeout > 0)) throw new RangeError(`timeout must be more than 0, not ${timeout}`);
     if (!this.#log.storesMessage && !((ttl ?? 1) >= 1)) throw new RangeError(`ttl must be at least 1, not ${ttl}`);
     const state = { timeout: Math.min(Number(timeout), logTtl), keep_partial: keepPartial };
-    // Shared options may have a program's own member `job`.
-    const job = typeof options.job?._writes === "function" ? options.job : null;
-    if (options.job && !job) warnOnce("Reply.start ignores the option job: it is not the result of queue.job(data)");
+    const { job } = options;
+    if (job && typeof job._writes !== "function") {
+      throw new TypeError("the option job must be the result of queue.job(data)");
+    }
     await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), job);
   }
 
@@ -97,6 +102,7 @@ export class Reply {
   async read() {
     const outcome = await this.#log.review(await this.#log.log.info());
     const contents = await this.#log.log.read({ emptyIfAbsent: false });
+    checkIsPlain(this.name, contents?.state);
     return contents ? { ...outcome, text: textOf(contents.entries) } : { status: "gone", reason: null, text: "" };
   }
 
@@ -163,7 +169,8 @@ export class Reply {
     const { log } = this.#log;
     const settle = async () => await this.#log.settle(await log.info());
     const info = await log.info({ signal });
-    if (!info || info.closed || !await this.#log.isCurrent()) throw this.#ended(await settle());
+    if (!info || info.closed || !await this.#log.isStarted()) throw this.#ended(await settle());
+    checkIsPlain(this.name, info.state);
     let hasBegun = false;
     const terms = { ttl: info.ttl, leaseTtl, wait, signal, takeOver: true, ifExists: true };
     const isQueued = Boolean(info.state?.job);
@@ -228,6 +235,7 @@ export class Reply {
     this.#fenced = [];
     this.message = undefined;
     try {
+      if (!await awaitTurn(this.#log, isQueued, writer.signal)) throw this.#ended({ status: "gone", reason: null });
       const result = await body(this);
       await pieces.flush(this.message === undefined ? undefined : { id: MESSAGE_ID, data: this.message });
       return result;
@@ -314,7 +322,7 @@ export class Replies {
    * @returns {Promise<Record<string, any>[]>}
    */
   async pending() {
-    return (await this.#chat.read()).entries.map(({ data }) => data.message);
+    return (await this.#chat.read()).entries.map(({ data }) => (checkIsPlain(this.#chat.name, data), data.message));
   }
 
   /** @param {string} id */

@@ -1,14 +1,8 @@
-/** @param {ReplyStatus} status @param {string | null} [reason] */
-export function closeReason(status: ReplyStatus, reason?: string | null | undefined): string;
 /**
  * The text of an arbitrary error may quote a prompt or a key.
  * @param {unknown} error
  */
 export function publicReason(error: unknown): string;
-/** @param {SessionInfo | null} info @returns {Outcome} */
-export function outcomeOf(info: SessionInfo | null): Outcome;
-/** @param {import("./entries.js").Entry[]} entries */
-export function textOf(entries: import("./entries.js").Entry[]): string;
 /** @typedef {"open" | "complete" | "stopped" | "superseded" | "failed" | "gone"} ReplyStatus */
 /** @typedef {{ status: ReplyStatus, reason: string | null }} Outcome */
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
@@ -18,7 +12,6 @@ export function textOf(entries: import("./entries.js").Entry[]): string;
 /** @typedef {import("./wire.js").Integer} Integer */
 /** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
 export const ATTACHED: "/@raftd/";
-export const MESSAGE_ID: "message";
 export const OVERDUE: "no job has worked on it";
 export class ReplyLog {
     /**
@@ -46,20 +39,22 @@ export class ReplyLog {
     /**
      * Settles a reply that has ended, and fails one that has had no job for too long.
      * @param {SessionInfo | null} info @param {number} waited How long the caller has seen it without a job.
+     * @returns {Promise<Outcome>}
      */
     review(info: SessionInfo | null, waited?: number): Promise<Outcome>;
+    /** The reply for which this one waits. */
+    predecessor(): Promise<ReplyLog | null>;
     /**
      * Once the log is closed or gone: fences its job, stores the message, and removes the pointer.
      * @param {SessionInfo | null} seen @returns {Promise<Outcome>}
      */
     settle(seen: SessionInfo | null): Promise<Outcome>;
-    isCurrent(): Promise<boolean>;
+    /** Whether it is the current reply, or waits for that. */
+    isStarted(): Promise<boolean>;
     #private;
 }
 export function pointerLogOf(conversation: string): string;
 export function pointerOf(state: Record<string, any> | null | undefined): string | undefined;
-export function isUnattended(info: SessionInfo): boolean;
-export function timeoutOf(info: SessionInfo): number;
 export type ReplyStatus = "open" | "complete" | "stopped" | "superseded" | "failed" | "gone";
 export type Outcome = {
     status: ReplyStatus;

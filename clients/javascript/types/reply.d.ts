@@ -15,6 +15,7 @@ export class Reply {
      * Supersedes the conversation's open reply. Then one `Session.write` with these options stores the question, and makes
      * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
      * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
+     * A reply that carries out a decision, such as an approval, is not superseded: this one's job begins after its end.
      * Readers fail a reply that has had no job for `timeout` seconds (60).
      * The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an error
      * in `run` leaves it open for the next attempt, except ReplyError.

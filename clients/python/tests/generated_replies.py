@@ -184,7 +184,12 @@ class Trial:
         if self.skips_a_job:
             await self.start(SKIPPED)
         following = await self.start(FOLLOW_UP)
+        current = await self.chat.replies().current_reply()
         self.world.has_fault.set()
+        if current.id == reply.id:
+            # The question waits for a reply that carries out a decision.
+            self.world.has_ended.set()
+            await job
         with suppress(ReplyEnded):
             await job
         self.world.has_ended.set()

@@ -228,13 +228,15 @@ async def test_a_decision_supersedes_no_question(url, monkeypatch):
     async with AsyncClient(url) as client:
         for requests in range(8):
             chat = Chat(client)
-            await asyncio.gather(chat.replies.resume("call"), ask_later(requests))
+            if (await asyncio.gather(chat.replies.resume("call"), ask_later(requests)))[0]:
+                await chat.job("call")
+                assert await chat.history() == ["call:!"]
             assert await chat.replies.resume("call") is None
             assert (await chat.replies.current_reply()).id == "a"
         await chat.job("a", "streamed")
         assert await chat.replies.resume("call") is None
         await chat.job("a")
-        assert await chat.history() == ["a?", "a:!"]
+        assert (await chat.history())[-2:] == ["a?", "a:!"]
 
 
 @pytest.mark.parametrize("source", ["the job", "a handler of 0.9"])

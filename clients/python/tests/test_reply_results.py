@@ -6,7 +6,7 @@ from uuid import uuid4
 import pytest
 from raftd import AsyncClient
 from raftd._conversations.output import MAX_PIECE_CHARACTERS
-from raftd._conversations.run import framework_run
+from raftd._conversations.run import Structured, framework_run
 from replies import LONG
 
 CALL = {"type": "tool_call"}
@@ -57,6 +57,15 @@ def test_a_result(node, show_result, before, said, after, expected):
     pieces = pieces_of(node, job)
     pieces.remove(CALL)
     assert "".join(pieces) == expected
+
+
+@pytest.mark.parametrize(("options", "expected"), [((), "text"), (("if_empty",), "{}\n\ntext")])
+def test_a_structured_result_needs_the_option(node, options, expected):
+    async def job(reply):
+        async with framework_run(reply, None, 0, *options) as run:
+            await run.finish([], Structured("{}"), "text")
+
+    assert "".join(pieces_of(node, job)) == expected
 
 
 def test_an_unknown_option_is_rejected(node):

@@ -4,6 +4,7 @@ import json
 from contextvars import ContextVar
 from typing import Any
 
+from ._ciphers import Cipher, seal_piece
 from ._json import members
 from ._session_writes import Message, encoded, message_of
 
@@ -13,7 +14,7 @@ RUN: ContextVar[Any] = ContextVar("raftd_run", default=None)
 """The framework's run whose output is on its way through a reply's `write`, which the application may have wrapped."""
 
 
-def entry_of(data: Any) -> bytes:
+def entry_of(data: Any, cipher: Cipher | None = None) -> bytes:
     """Raises TypeError or ValueError for a piece that readers could not get."""
     piece = message_of(data)
     if piece.id is None and not isinstance(piece.data, str):
@@ -24,7 +25,7 @@ def entry_of(data: Any) -> bytes:
             raise ValueError(
                 f"readers cannot get this piece as JSON ({problem}). Nothing was written: convert or omit that value."
             ) from None
-    (entry,) = encoded([piece])
+    (entry,) = encoded([Message(seal_piece(cipher, piece.data), piece.id)])
     return entry
 
 

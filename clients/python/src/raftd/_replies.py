@@ -9,6 +9,7 @@
 The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
 `notes`, the id that it `decides` or that it `asks` a pending question, and `rejected` if the conversation did not
 accept the message. `starts` counts the calls of `start` that may rely on the log, if there have been several.
+It is `decided` if it carries out a decision without such an id, and `encrypted` if its pieces are.
 A reply with a queued job has `job`, with its `queue` and `id`, and the `log_ttl` that applies once it has ended.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
@@ -18,7 +19,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, cast
 
 from ._arguments import check
-from ._errors import ReplyEnded, ReplyError
+from ._errors import ReplyEnded, ReplyError, Unavailable
 from ._session_writes import MAX_REASON_BYTES
 from ._sessions import ATTACHED, Entry, SessionInfo
 
@@ -32,6 +33,12 @@ QUEUED_TTL = 86400.0
 INCOMPLETE = ("stopped", "superseded", "failed")
 INTERRUPTED = "The call was interrupted, and may or may not have been executed."
 """What a model gets instead of a tool's result. Stored LangGraph messages are recognized by this text."""
+WITHDRAWN = "The user sent another message instead of approving this call. The tool did not run."
+"""The same for a call that still waited for its approval."""
+
+
+class Postponed(Unavailable):
+    """A queued job frees its worker for the job that it waits for. The queue runs it again, and counts no attempt."""
 
 
 @dataclass(frozen=True)
@@ -92,6 +99,11 @@ def outcome_of(log: SessionInfo | None) -> ReplyInfo:
     if status in INCOMPLETE:
         return ReplyInfo(cast(ReplyStatus, status), reason or None)
     return ReplyInfo("stopped", log.closed.reason)
+
+
+def is_decided(state: dict[str, Any] | None) -> bool:
+    """Whether the reply with this state carries out a decision. A new question then waits for its end."""
+    return state is not None and ("decides" in state or "decided" in state)
 
 
 def is_unattended(log: SessionInfo) -> bool:

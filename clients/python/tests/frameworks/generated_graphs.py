@@ -238,7 +238,7 @@ class GraphChat(Chat):
 
     async def job(self, client, id, input):
         repeated = {"messages": [("user", input)]} if self.seed % 3 == 0 else None
-        app = self.app.copy({"checkpointer": RaftdSaver(client, layout="auto" if self.seed % 7 else "keys")})
+        app = self.app.copy({"checkpointer": RaftdSaver(client)})
         lock = client.lease(self.name, ttl=LONG, wait=LONG)
         async with thread_replies(client, self.name).reply(id, lease_ttl=LONG) as reply, lock as lease:
             given = repeated if input in QUESTIONS else input.plain

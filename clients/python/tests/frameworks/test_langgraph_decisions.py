@@ -179,12 +179,11 @@ async def test_a_rerun_without_the_call_stack_is_right_or_names_the_versions(nod
                 await shop.job("7")
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.ci
 @in_loop
-async def test_a_click_passes_only_its_breakpoint(node, place, layout):
-    async with shop_at(node, place, BEFORE, ["5000", "7"], lambda client: RaftdSaver(client, layout=layout)) as shop:
+async def test_a_click_passes_only_its_breakpoint(node, place):
+    async with shop_at(node, place, BEFORE, ["5000", "7"]) as shop:
         old, new = await shop.ask("5"), await shop.ask("5000")
         assert await shop.click(old) and await shop.click(uuid4().hex, "yes") and not shop.paid
         await shop.expire("5000")

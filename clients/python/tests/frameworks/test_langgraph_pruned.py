@@ -1,7 +1,6 @@
 """Decisions in threads that have lost checkpoints."""
 
 import re
-from functools import partial
 from uuid import uuid4
 
 import pytest
@@ -22,7 +21,7 @@ class Shallow(InMemorySaver):
             yield saved._replace(parent_config=None)
 
 
-@pytest.mark.parametrize("saver", [RaftdSaver, partial(RaftdSaver, layout="keys"), Unlisted])
+@pytest.mark.parametrize("saver", [RaftdSaver, Unlisted])
 @pytest.mark.parametrize(("place", "durability"), [("root", "sync"), ("root", "exit"), ("called", "sync")])
 @pytest.mark.ci
 @in_loop

@@ -7,12 +7,13 @@ from typing import Any
 
 from .. import _replies as replies
 from .._arguments import check, list_of
+from .._attempts import Wait
 from .._errors import Conflict, SessionChanged
 from .._jobs.layout import NewJob, check_job
 from .._operations.log import Log
 from .._operations.reply_log import ReplyLog, current_id
 from .._operations.steps import Retries
-from .._pending import DECISIONS, Framework, Pending, has_question
+from .._pending import DECISIONS, Framework, has_question, messages_of, waiting_id
 from .._session_views import SessionContents
 from .._session_writes import Write
 from .._transactions import Delete, Put
@@ -20,6 +21,7 @@ from .reply import AsyncReply
 from .session import AsyncSession
 
 ENDING_SECONDS = 5.0
+LONGEST_PAUSE_SECONDS = 0.5
 
 
 class AsyncReplies:
@@ -55,15 +57,17 @@ class AsyncReplies:
         """Starts the reply that continues a paused run, without superseding another. `id` names what is decided, such
         as a tool call. A repeated call returns the same reply while that is open, and a new one if it did not complete.
 
-        Returns None if that reply is complete, or a newer question is pending or being answered. It waits up to `wait`
-        seconds for the reply that has paused and those of other decisions. Raises Conflict if another reply is still
-        open: call it again. The other arguments are those of `Reply.start`."""
+        Newer questions wait for the reply that it returns. It returns None if the reply is complete, or a newer
+        question has withdrawn the pause. It waits up to `wait` seconds for the reply that has paused and those of other
+        decisions. Raises Conflict if another reply is still open: call it again. The other arguments are those of
+        `Reply.start`."""
         check(wait=wait)
         check_job(job)
         deadline = self._transport.cluster.clock() + wait
         state = replies.initial_state(keep_partial, timeout, log_ttl) | {"decides": id}
         write = Write(keys=list_of("keys", keys, Put | Delete, "Put or Delete"))
         reply = self.reply(id)
+        is_settled = self._framework and self._framework.is_settled
         attempt = 1
         retries = Retries(self._transport.cluster, f"start reply {reply.name}")
         while True:
@@ -74,11 +78,15 @@ class AsyncReplies:
                 reply = self.reply(f"{id}~{attempt}")
             if status == "complete":
                 return None
-            if (current := replies.pointer_of(seen.state)) and current != reply.id:
+            if (current := replies.pointer_of(seen.state)) == reply.id:
+                return reply
+            if waiting_id(seen.state):
+                return None
+            if current:
                 if not await self._wait_for(current, id, seen, deadline):
                     return None
                 retries.reset()
-            elif has_question(seen):
+            elif has_question(seen) or (is_settled and await is_settled(id)):
                 return None
             else:
                 with suppress(SessionChanged):
@@ -90,7 +98,8 @@ class AsyncReplies:
         """Returns the questions and incomplete texts that wait for a job, oldest first. After a stop or a crash, the
         framework may already have the first ones; the next job skips those."""
         contents = await self._chat.read(empty_if_absent=True)
-        return [Pending(**entry.data).message for entry in contents.entries]
+        cipher = self._framework.cipher if self._framework else None
+        return [each.message for each in messages_of(contents, self._chat.name, cipher)]
 
     async def delete(self) -> None:
         """Deletes the logs of all replies, pending messages and a paused run. A running job raises ReplyEnded."""
@@ -101,7 +110,7 @@ class AsyncReplies:
         clock = self._transport.cluster.clock
         # The second round is for the rerun of a job, which shows its pause only after a while.
         for limit in ENDING_SECONDS, 0.0:
-            log = await self._transport.run(self.reply(current)._log.log.read())
+            log = await self._transport.run(self.reply(current)._log.contents())
             has_paused = any(replies.is_pause(entry.data, decided) for entry in log.entries)
             is_same_run = has_paused or "decides" in log.state
             if has_question(seen) and not is_same_run:
@@ -123,10 +132,14 @@ class AsyncReplies:
         return await self._ends_within(id, ENDING_SECONDS)
 
     async def _ends_within(self, id: str, seconds: float) -> bool:
-        if seconds > 0:
-            async for _ in self.reply(id).events(duration=seconds):
-                pass
-        return await self._status(id) != "open"
+        """It reads no text, so it needs no cipher."""
+        clock, reply = self._transport.cluster.clock, self.reply(id)._log
+        began_at = clock()
+        while (await self._transport.run(reply.poll(await self._transport.run(reply.log.info())))).status == "open":
+            if (waited := clock() - began_at) >= seconds:
+                return False
+            await self._transport.execute(Wait(min(0.02 + waited / 10, LONGEST_PAUSE_SECONDS, seconds - waited)))
+        return True
 
     async def _is_decision(self, id: str) -> bool:
         return "decides" in (await self._transport.run(self.reply(id)._log.log.read(last=1))).state

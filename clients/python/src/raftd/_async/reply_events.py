@@ -4,6 +4,7 @@ from collections.abc import AsyncGenerator
 from math import inf
 
 from .. import _replies as replies
+from .._ciphers import unseal_entries
 from .._errors import InvalidRequest, LogReset, NotFound, Stopped, Unavailable
 from .._following import FollowedEntry, Following
 from .._operations.reply_log import ABANDONED, ReplyLog
@@ -56,7 +57,8 @@ class ReplyEvents:
                 if entries is None:
                     outcome = await self._review()
                     break
-                yield self._format.entries([each for each in entries if each.id is None]) or KEEPALIVE
+                pieces = unseal_entries(self._reply.cipher, [each for each in entries if each.id is None])
+                yield self._format.entries(pieces) or KEEPALIVE
                 if self._clock() >= deadline and outcome.status == "open" and follower.closed is None:
                     break
                 if not entries:
@@ -100,5 +102,6 @@ class ReplyEvents:
     async def _review(self) -> ReplyInfo:
         info = await self._transport.run(self._reply.log.info())
         if info is not None:
+            self._reply.check_cipher(info.state)
             self._pause = min(KEEPALIVE_SECONDS, replies.timeout_of(info))
         return await self._transport.run(self._reply.poll(info))

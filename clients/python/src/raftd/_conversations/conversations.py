@@ -97,8 +97,11 @@ class Conversations:
             self._logs.popitem(last=False)
         return log
 
-    def replies(self, name: str, question: Callable[[Any], dict[str, Any]] = plain_question) -> AsyncReplies:
-        return AsyncReplies(self.client.session(pointer_log(name)), name, Framework(self.ttl, question))
+    def replies(
+        self, name: str, question: Callable[[Any], dict[str, Any]] = plain_question, **fields: Any
+    ) -> AsyncReplies:
+        """`fields` are the others of `Framework`."""
+        return AsyncReplies(self.client.session(pointer_log(name)), name, Framework(self.ttl, question, **fields))
 
     def turn(self, name: str) -> asyncio.Lock:
         """Makes concurrent calls on one log run in the order in which they were made."""

@@ -1,29 +1,35 @@
 """A framework's run in a reply's job: what it is asked, what its readers get, and what a rerun needs to know."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Any, Literal, get_args
 
 from .._async.reply import AsyncReply
+from .._ciphers import seal_piece, unseal_entries
 from .._lease import Lease
 from .._operations.fence import can_check, fencing
 from .._operations.log import Log
-from .._pending import DELIVERY, Pending, unstored_text
+from .._operations.reply_job import read_pending, write_if_current
+from .._pending import DELIVERY, Pending, entry_of, unstored_text
 from .._pieces import RUN
-from .._replies import text_of
-from .._session_writes import Message, Write
+from .._replies import is_decided, text_of
+from .._session_writes import Write
 from .._sessions import Entry
 from .output import MAX_PIECE_CHARACTERS, Activity, Item, Output
 
-ShowResult = Literal["if_empty", "always", "never"]
+ShowResult = Literal["if_text", "if_empty", "always", "never"]
+
+
+class Structured(str):
+    """The text of a result that was not returned as a string. It may be a record for the application."""
 
 
 class Run:
     """An adapter reports its framework's events here, from any task, and last calls `finish`."""
 
-    def __init__(self, reply: AsyncReply, state: Mapping[str, Any], position: Any, show_result: ShowResult):
+    def __init__(self, reply: AsyncReply, state: dict[str, Any], position: Any, show_result: ShowResult):
         self.id = reply.id
         self.show_result = show_result
         self.decides: str | None = state.get("decides")
@@ -33,6 +39,7 @@ class Run:
         """The conversation's position before the first attempt."""
         self.notes: dict[str, Any] = dict(state.get("notes", {}))
         self.writer = reply._writer
+        self.cipher = reply._log.cipher
         self.has_finished = False
         self._reply = reply
         self._transport = reply._transport
@@ -50,6 +57,7 @@ class Run:
         self._pending: list[Pending] = []
         self._is_delivering = False
         self._has_asked = "asks" in state
+        self._is_decided = is_decided(state)
 
     async def remember(self, **notes: Any) -> None:
         """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""
@@ -60,6 +68,12 @@ class Run:
         """Lets `resume` see that the run answers a newer question, once that is no longer pending."""
         if not (self._has_asked or "asks" in self.notes):
             await self.remember(asks=True)
+
+    async def note_decision(self) -> None:
+        """Makes newer questions wait for a reply from `start` whose job has brought a decision."""
+        if not self._is_decided:
+            await self.writer._set({"decided": True})
+            self._is_decided = True
 
     async def notes_of(self, reply: str) -> dict[str, Any] | None:
         """Of another reply of the conversation. None once that has expired."""
@@ -80,10 +94,9 @@ class Run:
         or None if the application has removed the turn to which that text belongs."""
         if self._log.framework is None:
             return []
-        contents = await self._transport.run(self._log.chat.read())
-        messages = [Pending(**entry.data) for entry in contents.entries]
+        messages, delivery = await self._transport.run(read_pending(self._log))
         count = 0
-        if delivery := contents.state.get(DELIVERY):
+        if delivery:
             count = await count_stored(delivery["position"], messages[: delivery["count"]])
         rest = messages[count:]
         if rest and rest[0].is_partial:
@@ -104,7 +117,7 @@ class Run:
         if self._pending:
             # A write of its own, since a question may fill one.
             delivery = {"position": position, "count": len(messages)}
-            await self._transport.run(self._log.write_if_current(Write(set={DELIVERY: delivery}), self.writer.lease))
+            await self._transport.run(write_if_current(self._log, Write(set={DELIVERY: delivery}), self.writer.lease))
             self._is_delivering = True
 
     async def confirm_delivery(self) -> None:
@@ -113,9 +126,9 @@ class Run:
             await self._store_pending([])
 
     async def _store_pending(self, messages: Sequence[Pending]) -> None:
-        """Others append only after they have released the job's lease, so this loses none of their messages."""
-        write = Write(0, [Message(vars(each)) for each in messages], unset=[DELIVERY])
-        await self._transport.run(self._log.write_if_current(write, self.writer.lease))
+        """Others append only for a waiting reply, or after they have released the job's lease."""
+        write = Write(0, [entry_of(each, self.cipher) for each in messages], unset=[DELIVERY])
+        await self._transport.run(write_if_current(self._log, write, self.writer.lease))
         self._pending = list(messages)
         self._is_delivering = False
 
@@ -146,7 +159,9 @@ class Run:
 
     async def finish(self, items: Sequence[Item], *result: str, pauses: Sequence[Activity] = ()) -> None:
         """Like `reconcile`. `result` is an answer that no model has addressed to the user, such as a tool's."""
-        if self.show_result == "if_empty" and any(result):
+        if self.show_result == "if_text":
+            result = tuple(each for each in result if not isinstance(each, Structured))
+        if self.show_result in ("if_text", "if_empty") and any(result):
             # The job may still write its own version of the result.
             self._if_empty = [*items, *result]
             await self.reconcile(items)
@@ -171,7 +186,7 @@ class Run:
             await self.writer.write(each.data)
 
     async def _has_text(self) -> bool:
-        return bool(text_of(await self._stored()).strip())
+        return bool(text_of(unseal_entries(self.cipher, await self._stored())).strip())
 
     async def _stored(self) -> list[Entry]:
         await self.writer.flush()
@@ -193,7 +208,7 @@ class Run:
         """Takes the output back from the reply's `write`. Text is split only here, so a wrapper sees it whole."""
         size = MAX_PIECE_CHARACTERS
         for piece in [data[at : at + size] for at in range(0, len(data), size)] if isinstance(data, str) else [data]:
-            await self.writer.write(piece)
+            await self.writer.write(seal_piece(self.cipher, piece))
             self._written.add(self.writer.next_index - 1)
 
     async def _remove_output(self) -> None:
@@ -209,12 +224,12 @@ class Run:
 
 @asynccontextmanager
 async def framework_run(
-    reply: AsyncReply, lease: Lease | None, position: Any, show_result: ShowResult = "if_empty"
+    reply: AsyncReply, lease: Lease | None, position: Any, show_result: ShowResult = "if_text"
 ) -> AsyncIterator[Run]:
     """Makes a stop release the lease, and the run's files depend on it. `position` is a JSON value that says where the
     conversation ends."""
     if show_result not in get_args(ShowResult):
-        raise ValueError(f'show_result must be "if_empty", "always" or "never", not {show_result!r}')
+        raise ValueError(f'show_result must be "if_text", "if_empty", "always" or "never", not {show_result!r}')
     if any(each.has_finished for each in reply._runs):
         raise RuntimeError(f"reply {reply.name}: it has had its run. Start another reply for the next one.")
     if reply._runs:

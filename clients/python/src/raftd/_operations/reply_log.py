@@ -2,7 +2,7 @@
 
 Closing the reply's log decides how the reply ends. Settling then copies the result into the conversation, in the write
 that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that
-log is closed or gone."""
+log is closed or gone. If a reply waits for this one, the same write moves the pointer to it."""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -12,18 +12,19 @@ from typing import Any
 from .. import _keys as keys
 from .. import _leases as leases
 from .. import _pending as pending
-from .. import _pieces as pieces
 from .. import _replies as replies
 from .. import _session_writes as writes
+from .._ciphers import ENCRYPTED, missing_cipher, seal, unseal, unseal_entries
 from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged, Unavailable
 from .._jobs.layout import Layout, NewJob, ReplyLink
 from .._lease import Lease
-from .._pending import PENDING_TTL, Framework
+from .._pending import DECISIONS, NEXT, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
 from .._session_views import SessionContents
 from .._session_writes import Message, Write, closure
-from .._sessions import UNSET, SessionInfo, Unset
+from .._sessions import SessionInfo
 from .log import Log, size_of
+from .reply_questions import Questions
 from .steps import Retries, Steps, answer_to
 
 ABANDONED = ReplyInfo("failed", replies.OVERDUE)
@@ -37,6 +38,7 @@ class ReplyLog:
         self.id = id
         self.log = Log(chat.cluster, replies.log_name(conversation, id))
         self.framework = framework
+        self.cipher = framework.cipher if framework else None
         self._conversation = conversation
         self._unattended: tuple[int | None, float] = (None, 0.0)
         """The last revision at which the log had no job, and when it was first seen so."""
@@ -51,19 +53,10 @@ class ReplyLog:
         job: NewJob | None,
     ) -> Steps[None]:
         """Starts the reply with a question of the application."""
-        if framework := self.framework:
-            if question.truncate is not None or question.set or question.unset or if_revision is not None or if_exists:
-                raise ValueError(
-                    f"reply {self.log.name}: the framework writes the conversation, so start() cannot edit or check "
-                    "it. Omit truncate, set, unset, if_revision and if_exists."
-                )
-            if question.ttl is not UNSET and question.ttl is not None and not question.ttl >= 1:
-                raise ValueError(f"ttl must be at least 1 second, or None, not {question.ttl}")
-            question.append = [framework.entry(self.id, each) for each in question.append]
+        if self.framework:
+            is_conditional = if_revision is not None or if_exists
+            question = yield from self._questions(self.framework).checked(question, self.id, is_conditional)
             state = state | {"asks": True} if question.append else state
-            size = max(map(pending.stored_size, writes.encoded(question.append)), default=0)
-            if size > pieces.UNCHECKED_BYTES:
-                yield from self.chat.check_size(pieces.entry_of(" " * size))
         yield from self.start(question, state, log_ttl, if_revision, if_exists, job)
 
     def start(
@@ -77,15 +70,10 @@ class ReplyLog:
     ) -> Steps[None]:
         subject = f"start reply {self.log.name}"
         question = replace(question, set={**question.set, POINTER: self.id})
+        state = state | {ENCRYPTED: True} if self.cipher else state
         queued = Write()
         if job:
-            # The cluster sees it only when the reply ends, where a rejection would block the conversation.
-            if not ttl >= 1:
-                raise ValueError(f"log_ttl must be at least 1 second, not {ttl}")
-            id = job._id or self.log.name
-            link = ReplyLink(self._conversation, self.id, self.framework is not None)
-            question = replace(question, keys=[*question.keys, *job._writes(id, link)])
-            job_state = {"job": {"queue": job._layout.name, "id": id}, "log_ttl": float(ttl)}
+            question, job_state = self._with_job(question, job, ttl)
             ttl = max(ttl, replies.QUEUED_TTL)
             queued = Write(set=job_state, ttl=ttl)
         retries = Retries(self.chat.cluster, subject)
@@ -96,13 +84,18 @@ class ReplyLog:
                 current = replies.pointer_of(chat.state)
                 # In this order: while the log is open, only the pointer shows an earlier attempt's success.
                 info = yield from self.log.info()
-                if current == self.id or (info and info.closed):
+                if self.id in (current, pending.waiting_id(chat.state)) or (info and info.closed):
                     return
                 if if_revision not in (None, chat.revision) or (if_exists and not chat.revision):
                     raise writes.changed(subject, chat.revision or None)
-                write = yield from self._with_ttl(question, chat, state["keep_partial"], ttl)
-                if current:
-                    yield from self._sibling(current)._check_successor(write, chat)
+                must_wait = not replies.is_decided(state) and (yield from self._is_deciding(current))
+                write = question
+                if self.framework:
+                    may_add = state["keep_partial"] or must_wait
+                    write = yield from self._questions(self.framework).with_ttl(question, chat, may_add, ttl)
+                write = pending.deferred(write, chat) if must_wait else write
+                if previous := pending.waiting_id(chat.state) if must_wait else current:
+                    yield from self._sibling(previous)._check_successor(write, chat)
                 with suppress(SessionChanged):
                     if info is None:
                         yield from self.log.write(Write(set={**state, **queued.set}, ttl=ttl), 0)
@@ -110,9 +103,11 @@ class ReplyLog:
                         counted = replace(queued, set={**queued.set, "starts": _starts(info) + 1})
                         yield from self.log.write(counted, info.revision)
                     has_log = True
-                    revision = yield from self._supersede(chat, is_conditional=if_revision is not None)
+                    if must_wait and previous:
+                        yield from self._sibling(previous).end("superseded", None)
+                    revision = chat.revision if must_wait else (yield from self._supersede(chat, if_revision))
                     # Superseding may add a pending message, so it takes another round.
-                    if not (self.framework and current):
+                    if must_wait or not (self.framework and current):
                         yield from self.chat.write(write, revision)
                         return
                     if_revision = None if if_revision is None else revision
@@ -124,14 +119,27 @@ class ReplyLog:
                     yield from self._withdraw()
             raise
 
+    def _with_job(self, question: Write, job: NewJob, ttl: float) -> tuple[Write, dict[str, Any]]:
+        """Returns the write that also queues the job, and what the reply's state says about it."""
+        # The cluster sees it only when the reply ends, where a rejection would block the conversation.
+        if not ttl >= 1:
+            raise ValueError(f"log_ttl must be at least 1 second, not {ttl}")
+        id = job._id or self.log.name
+        link = ReplyLink(self._conversation, self.id, self.framework is not None)
+        state = {"job": {"queue": job._layout.name, "id": id}, "log_ttl": float(ttl)}
+        return replace(question, keys=[*question.keys, *job._writes(id, link)]), state
+
+    def _is_deciding(self, current: str | None) -> Steps[bool]:
+        info = (yield from self._sibling(current).log.info()) if self.framework and current else None
+        return info is not None and info.closed is None and replies.is_decided(info.state)
+
     def _check_successor(self, write: Write, chat: SessionContents) -> Steps[None]:
         """Changes nothing, and raises what the write would after this reply is superseded."""
         yield from self.chat.check_write(write)
         growth = yield from self.chat.growth(write, chat)
         if write.truncate is None or write.truncate > chat.next_index:
             info = yield from self.log.info()
-            keeps_partial = bool(info and (info.state or {}).get("keep_partial"))
-            if partial := (yield from self._message(ReplyInfo("superseded"), keeps_partial)):
+            if partial := (yield from self._message(ReplyInfo("superseded"), (info and info.state) or {})):
                 # One that does not fit is dropped.
                 with suppress(InvalidRequest):
                     yield from self.chat.check_capacity(size := size_of([partial]))
@@ -144,7 +152,7 @@ class ReplyLog:
     def _withdraw(self) -> Steps[None]:
         """Deletes the log after a rejected start, unless another start relies on it."""
         retries = Retries(self.chat.cluster, f"withdraw reply {self.log.name}")
-        while (info := (yield from self.log.info())) and not (info.closed or (yield from self.is_current())):
+        while (info := (yield from self.log.info())) and not (info.closed or (yield from self.is_started())):
             with suppress(SessionChanged):
                 if others := _starts(info) - 1:
                     yield from self.log.write(Write(set={"starts": others}), info.revision)
@@ -153,44 +161,20 @@ class ReplyLog:
                 return
             yield retries.pause()
 
-    def _with_ttl(self, question: Write, chat: SessionContents, keeps_partial: bool, ttl: float) -> Steps[Write]:
-        if not self.framework:
-            return question
-        if question.append or chat.entries or keeps_partial:
-            pending_ttl = yield from self._pending_ttl(question.ttl, self.framework, chat)
-            question = replace(question, set={**question.set, PENDING_TTL: pending_ttl})
-        return pending.starting(question, chat, ttl)
+    def _questions(self, framework: Framework) -> Questions:
+        return Questions(self.chat, self._conversation, framework)
 
-    def _pending_ttl(
-        self, given: float | None | Unset, framework: Framework, chat: SessionContents
-    ) -> Steps[float | None]:
-        if given is not UNSET:
-            return None if given is None else float(given)
-        if known := framework.ttl or chat.state.get(PENDING_TTL):
-            return float(known)
-        # The token may be for the replies alone.
-        with suppress(Forbidden):
-            if conversation := (yield from Log(self.chat.cluster, self._conversation).info()):
-                return conversation.ttl
-        return None
+    def later_questions(self, chat: SessionContents) -> Steps[list[Message]]:
+        """The questions that wait for the end of the current reply."""
+        count = pending.waiting_count(chat.state)
+        return [Message(each.data) for each in (yield from self.chat.read(last=count)).entries] if count else []
 
-    def write_if_current(self, write: Write, lease: Lease) -> Steps[None]:
-        """Writes to the log that holds the pointer. Raises SessionChanged if the reply has ended."""
-        subject = f"write to session {self.chat.name}"
-        retries = Retries(self.chat.cluster, subject)
-        while replies.pointer_of((chat := (yield from self.chat.read(last=1))).state) == self.id:
-            with suppress(SessionChanged):
-                yield from self.chat.write(write, chat.revision, lease)
-                return
-            yield retries.pause()
-        raise writes.changed(subject, chat.revision or None)
-
-    def _supersede(self, chat: SessionContents, is_conditional: bool) -> Steps[int]:
+    def _supersede(self, chat: SessionContents, if_revision: int | None) -> Steps[int]:
         """Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it."""
         if (id := replies.pointer_of(chat.state)) is None:
             return chat.revision
         before = yield from self.chat.read(last=1)
-        if is_conditional and before.revision != chat.revision:
+        if if_revision is not None and before.revision != chat.revision:
             return chat.revision
         previous = self._sibling(id)
         if replies.pointer_of(before.state) == id:
@@ -204,8 +188,11 @@ class ReplyLog:
 
     def end(self, status: ReplyStatus, reason: str | None, revision: int | None = None) -> Steps[ReplyInfo]:
         """Stops an open reply, if its log is at `revision`, and settles it."""
-        if (yield from self.is_current()):
+        state = (yield from self.chat.read(last=1)).state
+        if self.id in (replies.pointer_of(state), pending.waiting_id(state)):
             yield from self.stop(status, reason, revision)
+        if self.id == pending.waiting_id(state) and (info := (yield from self.log.info())) and info.closed:
+            yield from self._release(info)
         return (yield from self.outcome())
 
     def stop(
@@ -222,7 +209,10 @@ class ReplyLog:
         is_idle = info and replies.is_unattended(info)
         is_overdue = info and is_idle and max(waited, replies.idle_seconds(info)) >= replies.timeout_of(info)
         if info and is_overdue and not (yield from _has_queued_job(info)):
-            return (yield from self.end("failed", replies.OVERDUE, info.revision))
+            if (predecessor := (yield from self.predecessor())) is None:
+                return (yield from self.end("failed", replies.OVERDUE, info.revision))
+            # The timeout of a waiting reply begins with its turn.
+            yield from predecessor.poll((yield from predecessor.log.info()))
         return (yield from self.settle(info))
 
     def poll(self, info: SessionInfo | None) -> Steps[ReplyInfo]:
@@ -257,29 +247,36 @@ class ReplyLog:
 
     def read(self) -> Steps[ReplyInfo]:
         outcome = yield from self.review((yield from self.log.info()))
-        view = yield from self.log.view(None)
-        return ReplyInfo("gone") if view is None else replace(outcome, text=replies.text_of(view.contents().entries))
+        log = yield from self.contents()
+        return replace(outcome, text=replies.text_of(log.entries)) if log.revision else ReplyInfo("gone")
 
-    def check_open(self) -> Steps[SessionInfo]:
-        """Raises ReplyEnded unless a job may begin."""
-        info = yield from self.log.info()
-        if info is None or info.closed or not (yield from self.is_current()):
-            outcome = yield from self.outcome()
-            raise replies.ended(self.log.name, ReplyInfo("gone") if outcome.status == "open" else outcome)
-        return info
+    def contents(self) -> Steps[SessionContents]:
+        """Of the reply's log, decrypted."""
+        log = yield from self.log.read()
+        self.check_cipher(log.state)
+        return replace(log, entries=unseal_entries(self.cipher, log.entries))
 
-    def is_current(self) -> Steps[bool]:
-        return replies.pointer_of((yield from self.chat.read(last=1)).state) == self.id
+    def check_cipher(self, state: dict[str, Any] | None) -> None:
+        if self.cipher is None and ENCRYPTED in (state or {}):
+            raise missing_cipher(self.log.name)
+
+    def is_started(self) -> Steps[bool]:
+        """Whether it is the current reply, or waits for that."""
+        state = (yield from self.chat.read(last=1)).state
+        return self.id in (replies.pointer_of(state), pending.waiting_id(state))
+
+    def predecessor(self) -> Steps["ReplyLog | None"]:
+        """The reply for which this one waits."""
+        info = yield from self.chat.info()
+        state = (info and info.state) or {}
+        return self._sibling(state[POINTER]) if pending.waiting_id(state) == self.id else None
 
     def _store(self, info: SessionInfo | None, chat: SessionContents) -> Steps[ReplyInfo]:
         outcome = replies.outcome_of(info)
         state = (info and info.state) or {}
-        if info is not None and state.get("log_ttl", info.ttl) != info.ttl:
-            yield from self.log.write(Write(ttl=state["log_ttl"]))
-            info = replace(info, ttl=state["log_ttl"])
-        if info is not None and outcome.status != "complete":
-            yield from self._fence(state.get("leases", []))
-        if message := (yield from self._message(outcome, bool(state.get("keep_partial")) and "rejected" not in state)):
+        if info is not None:
+            info = yield from self._release(info)
+        if message := (yield from self._message(outcome, state)):
             try:
                 yield from self._remove_pointer(chat, [message], info)
                 return outcome
@@ -293,19 +290,48 @@ class ReplyLog:
         yield from self._remove_pointer(chat, [], info)
         return outcome
 
+    def _release(self, info: SessionInfo) -> Steps[SessionInfo]:
+        """Gives a closed log its final TTL, and fences the job of an incomplete reply."""
+        state = info.state or {}
+        if state.get("log_ttl", info.ttl) != info.ttl:
+            yield from self.log.write(Write(ttl=state["log_ttl"]))
+            info = replace(info, ttl=state["log_ttl"])
+        if replies.outcome_of(info).status != "complete":
+            yield from self._fence(state.get("leases", []))
+        return info
+
     def _remove_pointer(self, chat: SessionContents, messages: list[Message], info: SessionInfo | None) -> Steps[None]:
         log_ttl = (info and info.ttl) or 0.0
         write = Write(append=messages, unset=[POINTER])
-        yield from self.chat.write(pending.settling(write, chat, log_ttl) if self.framework else write, chat.revision)
+        if self.framework:
+            later = (yield from self.later_questions(chat)) if messages else []
+            write = Write(chat.next_index - len(later) if later else None, messages + later, unset=[POINTER, NEXT])
+            if (waiting := pending.waiting_id(chat.state)) and (yield from self._sibling(waiting)._restart_timeout()):
+                write = replace(write, set={POINTER: waiting}, unset=[NEXT, DECISIONS])
+            else:
+                write = pending.settling(write, chat, log_ttl)
+        yield from self.chat.write(write, chat.revision)
 
-    def _message(self, outcome: ReplyInfo, keeps_partial: bool) -> Steps[Message | None]:
+    def _restart_timeout(self) -> Steps[bool]:
+        """Returns whether the reply is open."""
+        if (info := (yield from self.log.info())) and replies.is_unattended(info):
+            yield from self.log.write(Write(ttl=info.ttl))
+        return info is not None and info.closed is None
+
+    def _message(self, outcome: ReplyInfo, state: dict[str, Any]) -> Steps[Message | None]:
+        keeps_partial = state.get("keep_partial") and "rejected" not in state
         is_kept = not self.framework if outcome.status == "complete" else keeps_partial
         if not is_kept or (view := (yield from self.log.view(None))) is None:
             return None
         message = replies.message_of(outcome, view.contents().entries)
-        if self.framework:
-            return pending.partial_entry(self.id, message) if message["content"].strip() else None
-        return Message(message, self.id)
+        if not self.framework:
+            return Message(message, self.id)
+        text = message["content"]
+        if self.cipher and ENCRYPTED in state:
+            # One token is much smaller than one for each piece.
+            text = unseal(self.cipher, text)
+            message["content"] = seal(self.cipher, text)
+        return pending.partial_entry(self.id, message, ENCRYPTED in state) if text.strip() else None
 
     def _fence(self, held: list[tuple[str, int]]) -> Steps[None]:
         writer = yield from answer_to(leases.holder(self.log.name, None, 0.0))

@@ -13,10 +13,12 @@ from .. import _changes as changes
 from .. import _pieces as pieces
 from .. import _replies as replies
 from .._arguments import check, list_of, names_of
+from .._ciphers import ENCRYPTED, seal_piece
 from .._errors import LeaseLost, RaftdError, ReplyError, Unavailable
 from .._jobs.layout import NewJob, check_job
 from .._lease import Lease
 from .._leases import Terms, this_process
+from .._operations.reply_job import await_turn, check_open
 from .._operations.reply_log import ReplyLog
 from .._replies import ReplyInfo
 from .._reply_formats import AISDKFormat, EventSourceFormat
@@ -88,6 +90,9 @@ class Reply:
         """Supersedes the conversation's open reply. Then one `Session.write` with these arguments stores the question,
         and makes this reply the current one. A repeated call does nothing, until the reply's log expires `log_ttl`
         seconds after its last write.
+
+        A reply that carries out a decision, such as an approval, is not superseded. The question is stored at once, and
+        this reply's block begins when that one has ended.
 
         The same write queues `job`, from `Queue.job`. The reply then waits for as long as that job is queued, and an
         exception in its block leaves it open for the next attempt, except ReplyError.
@@ -178,7 +183,7 @@ class Reply:
         if (run := pieces.RUN.get()) and run.writer is writer:
             run.store(data)
             return
-        entry = pieces.entry_of(data)
+        entry = pieces.entry_of(data, self._log.cipher)
         with self._order:
             if len(entry) > self._checked_bytes:
                 self._transport.run(self._log.log.check_size(entry))
@@ -202,12 +207,12 @@ class Reply:
 
     @contextmanager
     def _running(self) -> Iterator[None]:
-        info = self._transport.run(self._log.check_open())
+        info = self._transport.run(check_open(self._log))
         terms = Terms(self.name, this_process(), self._lease_ttl, "", self._wait)
         job = writing(self._transport, terms, info.ttl, take_over=True, if_exists=True, interval=BATCH_INTERVAL_SECONDS)
         has_begun = False
         try:
-            with job as writer, self._generating(writer, is_queued="job" in (info.state or {})):
+            with job as writer, self._generating(writer, info.state or {}):
                 has_begun = True
                 yield
         except Exception as error:
@@ -222,9 +227,12 @@ class Reply:
             raise replies.ended(self.name, outcome)
 
     @contextmanager
-    def _generating(self, writer: Writer, is_queued: bool) -> Iterator[None]:
+    def _generating(self, writer: Writer, state: dict[str, Any]) -> Iterator[None]:
+        is_queued = "job" in state
         if writer.next_index:
             writer.truncate()
+        if self._log.cipher and ENCRYPTED not in state:
+            writer._set({ENCRYPTED: True})
         self._open_writer = writer
         self._fenced = []
         self._runs = []
@@ -234,6 +242,7 @@ class Reply:
             with running_if_cancellable(partial(self._watch, writer), f"watch reply {self.name}"):
                 writer.check()
                 with writer._interrupter.scope():
+                    self._transport.run(await_turn(self._log, is_queued))
                     yield
                     # Other tasks may still be in `write`.
                     with self._order:
@@ -242,7 +251,7 @@ class Reply:
                         run.before_completion()
             writer.check()
             if self.message is not None:
-                writer.write(Message(self.message, replies.MESSAGE_ID))
+                writer.write(Message(seal_piece(self._log.cipher, self.message), replies.MESSAGE_ID))
             writer.flush()
         except (LeaseLost, Unavailable):
             raise

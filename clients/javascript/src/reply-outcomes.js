@@ -1,0 +1,44 @@
+// What a reply's log says about its status and its message.
+
+/** @typedef {import("./reply-log.js").Outcome} Outcome */
+/** @typedef {import("./reply-log.js").ReplyStatus} ReplyStatus */
+/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+
+export const MESSAGE_ID = "message";
+const MAX_REASON_BYTES = 512;
+
+/** @param {SessionInfo} info */
+export const isUnattended = (info) => !info.closed && (!info.writer || info.writer.lost);
+
+/** @param {SessionInfo} info @returns {number} */
+export const timeoutOf = (info) => info.state?.timeout ?? Infinity;
+
+/** @param {ReplyStatus} status @param {string | null} [reason] */
+export function closeReason(status, reason) {
+  const bytes = new Uint8Array(MAX_REASON_BYTES);
+  const { written } = new TextEncoder().encodeInto(reason ? `${status}: ${reason}` : status, bytes);
+  return new TextDecoder().decode(bytes.subarray(0, written));
+}
+
+/** @param {SessionInfo | null} info @returns {Outcome} */
+export function outcomeOf(info) {
+  if (!info?.closed) return { status: info ? "open" : "gone", reason: null };
+  const { stopped, reason } = info.closed;
+  if (!stopped) return { status: info.state?.rejected ? "failed" : "complete", reason: info.state?.rejected ?? null };
+  const [, status, detail] = /^(stopped|superseded|failed)(?:: (.*))?$/s.exec(reason ?? "") ?? [];
+  return status
+    ? { status: /** @type {ReplyStatus} */ (status), reason: detail || null }
+    : { status: "stopped", reason };
+}
+
+/** @param {import("./entries.js").Entry[]} entries */
+export function textOf(entries) {
+  return entries.map(({ id, data }) => id === undefined && typeof data === "string" ? data : "").join("");
+}
+
+/** @param {Outcome} outcome @param {import("./entries.js").Entry[]} entries */
+export function messageOf(outcome, entries) {
+  const message = { role: "assistant", content: textOf(entries) };
+  if (outcome.status !== "complete") return { ...message, ...outcome };
+  return entries.at(-1)?.id === MESSAGE_ID ? entries.at(-1)?.data : message;
+}

@@ -1,0 +1,17 @@
+/** @param {ReplyStatus} status @param {string | null} [reason] */
+export function closeReason(status: ReplyStatus, reason?: string | null | undefined): string;
+/** @param {SessionInfo | null} info @returns {Outcome} */
+export function outcomeOf(info: SessionInfo | null): Outcome;
+/** @param {import("./entries.js").Entry[]} entries */
+export function textOf(entries: import("./entries.js").Entry[]): string;
+/** @param {Outcome} outcome @param {import("./entries.js").Entry[]} entries */
+export function messageOf(outcome: Outcome, entries: import("./entries.js").Entry[]): any;
+/** @typedef {import("./reply-log.js").Outcome} Outcome */
+/** @typedef {import("./reply-log.js").ReplyStatus} ReplyStatus */
+/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+export const MESSAGE_ID: "message";
+export function isUnattended(info: SessionInfo): boolean;
+export function timeoutOf(info: SessionInfo): number;
+export type Outcome = import("./reply-log.js").Outcome;
+export type ReplyStatus = import("./reply-log.js").ReplyStatus;
+export type SessionInfo = import("./session.js").SessionInfo;
