@@ -20,13 +20,13 @@ from .adapters import Adapter
 NAMES = """
     <synthetic> CLAUDE_CODE_RESUME_INTERRUPTED_TURN agentId agent_metadata async_launched attachment hookEvent hookName
     hook_deferred_tool hook_stopped_continuation informational isAbortedMidStream isApiErrorMessage isCompactSummary
-    isMeta isSidechain isSynthetic last-prompt leafUuid local_command max_turns_reached parentUuid preventContinuation
-    queued_command sessionId sourceToolAssistantUUID sourceToolUseID structured_output task-notification toolDenialKind
-    toolEndsTurn toolInput toolName toolUseID toolUseId toolUseResult user-rejected
+    isMeta isSidechain isSynthetic last-prompt leafUuid local_command logicalParentUuid max_turns_reached parentUuid
+    preventContinuation queued_command sessionId sourceToolAssistantUUID sourceToolUseID structured_output
+    task-notification toolDenialKind toolEndsTurn toolInput toolName toolUseID toolUseId toolUseResult user-rejected
 """
 OTHER_WORDS = """
-    HOME RaftdSessionStore StructuredOutput ToolUse Z aiTitle ai_title citations claude-agent-sdk customTitle document
-    end_turn error_max_turns firstPrompt if_empty image input_tokens is_finished message_start message_stop
+    Branches HOME RaftdSessionStore StructuredOutput ToolUse Z aiTitle ai_title citations claude-agent-sdk customTitle
+    document end_turn error_max_turns firstPrompt if_empty image input_tokens is_finished message_start message_stop
     output_tokens raftd stop_sequence stream_reply summary_ts text_delta writtenByRaftd
 """
 """Of raftd, the Messages API, the SDK's events, and the summary that supplies a default title."""

@@ -12,7 +12,7 @@ from typing import Any
 from .. import SessionChanged
 from .._conversations import Conversation
 from .._session_views import KnownIds
-from ._transcript import Entry, is_question
+from ._transcript import Entry, continued_id, is_question, linked_entries, parent_of
 
 
 @dataclass
@@ -26,7 +26,7 @@ class _Run:
     written: set[str] = field(default_factory=set)
 
 
-_LOADED: ContextVar[tuple["Branches", _Run] | None] = ContextVar("raftd_claude_run", default=None)
+_LOADED: ContextVar[tuple["Branches", _Run] | None] = ContextVar("run of a Claude session", default=None)
 """Runs and readers may share a store. The SDK appends from tasks that inherit the context of their run's load."""
 
 
@@ -41,15 +41,15 @@ class Branches:
         """The uuid and parent of each rejected entry that began a branch."""
 
     def note_load(self, entries: Sequence[Any], next_index: int) -> None:
-        linked = _linked(entries)
+        linked = linked_entries(entries)
         self._last = _Run(len(entries), (linked[-1]["uuid"], next_index) if linked else None)
         _LOADED.set((self, self._last))
 
     async def check(self, log: Conversation, known: KnownIds, entries: Sequence[Any]) -> None:
         """Raises SessionChanged unless the new `entries` may follow the known ones. Call it before each attempt."""
-        linked = _linked(entries)
+        linked = linked_entries(entries)
         if linked and await self._hides_another_run(log, known, linked):
-            self._branches.add((linked[0]["uuid"], _parent(linked[0])))
+            self._branches.add((linked[0]["uuid"], parent_of(linked[0])))
         if self._branches and self._is_rejected(entries, known):
             self._rejected.update(each["uuid"] for each in linked)
             raise SessionChanged(
@@ -67,19 +67,19 @@ class Branches:
 
     def _is_rejected(self, entries: Sequence[Any], known: KnownIds) -> bool:
         """The SDK retries a rejected batch, and then sends the next, whose branch would lack the whole history."""
-        linked = _linked(entries)
-        if any((each["uuid"], _parent(each)) in self._branches for each in linked):
+        linked = linked_entries(entries)
+        if any((each["uuid"], parent_of(each)) in self._branches for each in linked):
             return True
         missing = self._rejected - known.ids - {each["uuid"] for each in linked}
-        return any(_parent(each) in missing or each.get("leafUuid") in missing for each in entries)
+        return any(continued_id(each) in missing for each in entries)
 
     async def _hides_another_run(self, log: Conversation, known: KnownIds, linked: list[Entry]) -> bool:
         run = self._run()
-        parent = _parent(linked[0])
+        parent = parent_of(linked[0])
         if not known.next_index or (parent, known.next_index) == run.leaf:
             return False
         stored = view.data() if (view := await log.load()) else []
-        places = {each.get("uuid"): place for place, each in enumerate(stored) if _is_linked(each)}
+        places = {each["uuid"]: place for place, each in enumerate(stored) if linked_entries([each])}
         if parent is not None and parent not in places:
             return False
         place = places.get(parent, -1)
@@ -91,19 +91,5 @@ class Branches:
         return is_second_turn and place < run.loaded and not self._is_held
 
 
-def _is_linked(entry: Any) -> bool:
-    """Titles, tags and the like have no place in a branch."""
-    return isinstance(entry, dict) and "parentUuid" in entry and isinstance(entry.get("uuid"), str)
-
-
-def _linked(entries: Sequence[Any]) -> list[Entry]:
-    return [each for each in entries if _is_linked(each) and not each.get("isSidechain")]
-
-
 def _messages(entries: Sequence[Any]) -> list[Entry]:
-    return [each for each in _linked(entries) if each.get("type") in ("user", "assistant")]
-
-
-def _parent(entry: Entry) -> str | None:
-    """A compaction begins a new chain, which names its predecessor in another field."""
-    return entry.get("parentUuid") or entry.get("logicalParentUuid")
+    return [each for each in linked_entries(entries) if each.get("type") in ("user", "assistant")]

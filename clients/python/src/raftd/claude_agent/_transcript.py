@@ -63,6 +63,22 @@ def is_readable(entries: Sequence[Entry]) -> bool:
     return not any(value in uuids for each in unlinked for value in each.values() if value != each.get("uuid"))
 
 
+def linked_entries(entries: Sequence[Any]) -> list[Entry]:
+    """Those of the main conversation's branches. Titles, tags and the like have no place there."""
+    linked = (each for each in entries if isinstance(each, dict) and "parentUuid" in each)
+    return [each for each in linked if isinstance(each.get("uuid"), str) and not each.get("isSidechain")]
+
+
+def parent_of(entry: Entry) -> str | None:
+    """A compaction begins a new chain, which names its predecessor in another field."""
+    return entry.get("parentUuid") or entry.get("logicalParentUuid")
+
+
+def continued_id(entry: Entry) -> str | None:
+    """Its parent, or the entry that it marks as the current one."""
+    return parent_of(entry) or entry.get("leafUuid")
+
+
 def starting_call(subagent: Sequence[Entry]) -> str | None:
     return next((each.get("toolUseId") for each in subagent if each.get("type") == "agent_metadata"), None)
 
