@@ -4,6 +4,7 @@ import asyncio
 import socket
 import ssl
 import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack, suppress
@@ -255,3 +256,18 @@ def test_one_failure_discards_all_idle_connections_to_that_address(mock: Mock, i
     assert isinstance(mock.result((stream(transport).open if is_stream else transport.send)(mock.step())), Failure)
     mock.serve(ok(b"new"))
     assert mock.send().body == b"new"
+
+
+def test_closing_a_client_leaves_no_socket_to_the_garbage_collector(node: Any) -> None:
+    program = """
+import asyncio, gc, sys, raftd
+async def main():
+    async with raftd.AsyncClient(sys.argv[1], timeout=50) as client:
+        await asyncio.gather(*map(client.get, "abc"))
+with raftd.Client(sys.argv[1], timeout=50) as client:
+    client.get("a")
+asyncio.run(main())
+gc.collect()
+"""
+    command = [sys.executable, "-W", "error::ResourceWarning", "-c", program, node.url]
+    assert subprocess.run(command, capture_output=True, text=True, check=True).stderr == ""

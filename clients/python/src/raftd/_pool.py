@@ -73,6 +73,7 @@ class Pool(Generic[C]):
         """Closes all connections, including those in use."""
         with self._lock:
             self._is_closed = True
-            self._idle.clear()
             for connection in list(self._all):
                 connection.close()
+            # Last, since nothing else keeps an idle connection in the weak set.
+            self._idle.clear()
