@@ -12,6 +12,7 @@ import {
   undecodable,
 } from "./queue-outcomes.js";
 import { pauseAfterLostClaim } from "./queue-scheduler.js";
+import { Postponed } from "./reply-turn.js";
 import { warn } from "./runtime.js";
 import { forwardAbort, sleep } from "./time.js";
 
@@ -169,7 +170,7 @@ export class JobRunner {
     }
     if (!failure) return { kind: "complete" };
     const outcome = afterError(progress, failure.error, settings);
-    if (outcome.kind !== "complete") {
+    if (outcome.kind !== "complete" && !(failure.error instanceof Postponed)) {
       const action = outcome.kind === "set aside" ? "is set aside" : "will be retried";
       const detail = (failure.error instanceof Error && failure.error.stack) || describe(failure.error);
       warn(`job ${job.id}: attempt ${job.attempt} has failed, and the job ${action}. ${detail}`);

@@ -18,6 +18,7 @@ from .._jobs.scheduler import Run, Scheduler, pause_after_lost_claim
 from .._keys import KeyValue
 from .._lease import Lease
 from .._operations.jobs import Jobs
+from .._replies import Postponed
 from .lease_pool import LeasePool
 from .tasks import Interrupter, Monitor, let_others_run
 from .transport import AsyncTransport
@@ -141,7 +142,7 @@ class JobRunner:
             log.warning("job %s: its lease was lost during attempt %d.", job.id, job.attempt)
             return outcomes.after_death(entry.progress, context.settings)
         outcome = outcomes.after_handler(entry.progress, error, context.settings)
-        if not isinstance(outcome, Complete):
+        if not isinstance(outcome, Complete) and not isinstance(error, Postponed):
             action = "is set aside" if isinstance(outcome, SetAside) else "will be retried"
             log.warning("job %s: attempt %d has failed, and the job %s.", job.id, job.attempt, action, exc_info=error)
         return outcome
