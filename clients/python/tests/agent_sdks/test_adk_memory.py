@@ -25,7 +25,8 @@ from .test_token_function import TEXT, shared_client, using
 from .test_users import token_for
 
 WORDS = ["tea", "Tea", "team", "_", "1", "1️⃣", "❤️", "café", "cafe\u0301", "caf", "İ", "i", "ΟΔΟΣ", "οδος", "²", "✝"]
-WORDS += ["Python", "私はPythonを使う", "Pythonと", "と", "使う", "ข้าว", "\u0e49", "\0"]
+WORDS += ["Python", "Pythonя", "чай", "я", "\u0e49", "\0"]
+UNSPACED = ["私はPythonを使う", "Pythonと", "と", "使う", "ข้าว"]
 METHODS = ["add_session_to_memory", "add_events_to_memory", "add_memory", "delete_memory", "search_memory"]
 
 
@@ -50,8 +51,8 @@ async def found(service, query, user=USER):
     return [each.content.parts[0].text for each in (await service.search_memory(**user, query=query)).memories]
 
 
-def phrase(random):
-    return "".join(random.choice(WORDS) + random.choice(["", " ", " ", "-"]) for _ in range(random.randrange(5)))
+def phrase(random, words=WORDS + UNSPACED):
+    return "".join(random.choice(words) + random.choice(["", " ", " ", "-"]) for _ in range(random.randrange(5)))
 
 
 def random_event(random):
@@ -79,7 +80,7 @@ def random_call(random, user, histories):
         "add_events_to_memory": {"events": events, "session_id": random.choice([id, None]), "custom_metadata": {}},
         "add_memory": {"memories": []},
         "delete_memory": {"memory_id": random.choice([None, *(f"e{number}" for number in range(25))])},
-        "search_memory": {"query": phrase(random)},
+        "search_memory": {"query": phrase(random, WORDS)},
     }
     return method, user | arguments[method]
 
@@ -97,16 +98,19 @@ def test_the_comparison_has_every_method():
 
 @in_loop
 async def test_it_agrees_with_the_in_memory_service(node, random, monkeypatch):
-    monkeypatch.setattr("raftd._conversations.history.MIN_CACHED_BYTES", 100)
+    monkeypatch.setattr("raftd.google_adk._memory_cache.PAGE_ENTRIES", 7)
     for _ in range(12):
         reference = InMemoryMemoryService()
         histories = {}
         async with workers(node.url) as (*services, _):
             for _ in range(50):
                 user = USER | {"user_id": random.choices(["user", "user/a"], [5, 1])[0]}
-                searches = [("search_memory", user | {"query": query}) for query in ("any", phrase(random))]
+                searches = [("search_memory", user | {"query": query}) for query in ("any", phrase(random, WORDS))]
                 for call in random_call(random, user, histories), *searches:
                     assert await outcome(random.choice(services), *call) == await outcome(reference, *call), call
+                search = user | {"query": phrase(random)}
+                ours, theirs = [(await each.search_memory(**search)).memories for each in (services[0], reference)]
+                assert len(ours) == 10 or all(each in ours for each in theirs), search
 
 
 @in_loop

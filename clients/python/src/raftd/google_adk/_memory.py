@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
+from functools import partial
 
 from google.adk.events import Event
 from google.adk.memory.base_memory_service import BaseMemoryService, SearchMemoryResponse
@@ -14,22 +15,23 @@ from google.genai.types import Content
 from .. import _session_writes as writes
 from .._async.client import AsyncClient
 from .._conversations import Conversations
-from .._conversations.history import History
 from .._errors import SessionChanged
 from .._operations.fence import Fence
 from .._operations.log import Log
 from .._operations.steps import Retries, Steps, answer_to
 from .._session_writes import Write, WriteResult, messages_of
-from . import _keywords, _memory_log, _state
+from . import _keywords, _memory_cache, _memory_log, _state
 from ._limits import with_advice
+from ._memory_cache import Copy
 from ._memory_log import Change, Record
 
 MAX_RESULTS = 10
 
 
 class RaftdMemoryService(BaseMemoryService):
-    """Finds what ADK's InMemoryMemoryService finds. A user's memories are the log `PREFIX` + `APP/USER/@raftd/memory`,
-    which never expires. Give it the `prefix` of the session service. `add_memory` is not supported.
+    """Finds what ADK's InMemoryMemoryService finds, and also text without spaces, such as Chinese, Japanese and Thai.
+    A user's memories are the log `PREFIX` + `APP/USER/@raftd/memory`, which never expires. Give it the `prefix` of the
+    session service. `add_memory` is not supported.
 
     Each change is atomic. Within `stream_reply` or `exclusive`, it raises LeaseLost if the run has lost its lease
     without finishing."""
@@ -40,10 +42,8 @@ class RaftdMemoryService(BaseMemoryService):
 
     async def add_session_to_memory(self, session: Session) -> None:
         """Replaces the session's memories with its events, and sends only what has changed."""
-        added = [_memory_log.record_of(event, session.id) for event in session.events]
-        await self._change(
-            session.app_name, session.user_id, lambda log: _memory_log.addition(log, session.id, added, replaces=True)
-        )
+        plan = partial(_addition, session.id, list(session.events), replaces=True)
+        await self._change(session.app_name, session.user_id, plan)
 
     async def add_events_to_memory(
         self,
@@ -54,15 +54,15 @@ class RaftdMemoryService(BaseMemoryService):
         session_id: str | None = None,
         custom_metadata: Mapping[str, object] | None = None,
     ) -> None:
-        """Adds the events whose ids the session's memories lack. `custom_metadata` is ignored."""
-        scope = session_id or None
-        added = [_memory_log.record_of(event, scope) for event in events]
-        await self._change(app_name, user_id, lambda log: _memory_log.addition(log, scope, added, replaces=False))
+        """Adds the events whose ids the session's memories lack. Raises ValueError for any `custom_metadata`."""
+        if custom_metadata:
+            raise ValueError("RaftdMemoryService neither stores nor interprets custom_metadata: omit it")
+        await self._change(app_name, user_id, partial(_addition, session_id or None, list(events), replaces=False))
 
     async def search_memory(self, *, app_name: str, user_id: str, query: str) -> SearchMemoryResponse:
         """Returns the ten memories that share the most words with the query. It sees every acknowledged change."""
-        view = await History(self._transport, _state.memory_log(self._chats, app_name, user_id)).load()
-        return await asyncio.to_thread(_search, view.data() if view else [], query)
+        copy = await _memory_cache.load(self._transport, _state.memory_log(self._chats, app_name, user_id))
+        return await asyncio.to_thread(_search, copy.records, query)
 
     async def delete_memory(self, *, app_name: str, user_id: str, memory_id: str | None = None) -> None:
         """Deletes the memory with this event id. Adding its session again does not bring it back."""
@@ -73,15 +73,11 @@ class RaftdMemoryService(BaseMemoryService):
         retries = Retries(self._transport.cluster, f"write to session {name}")
         async with self._chats.turn(name):
             while True:
-                view = await History(self._transport, name).load()
-                log = view.data() if view else []
-                kept, records = plan(log)
-                if not records:
+                copy = await _memory_cache.load(self._transport, name)
+                if (write := await asyncio.to_thread(_planned, copy, plan)) is None:
                     return
-                truncate = view.rows[kept]["index"] if view and kept < len(log) else None
-                write = Write(truncate, messages_of("events", records))
                 with suppress(SessionChanged), with_advice():
-                    await self._transport.run(self._write(name, write, view.revision if view else 0))
+                    await self._transport.run(self._write(name, write, copy.revision))
                     return
                 await self._transport.execute(retries.pause())
 
@@ -94,17 +90,28 @@ class RaftdMemoryService(BaseMemoryService):
         return Log(self._transport.cluster, name).write_with(commit, write, None, revision)
 
 
+def _addition(session_id: str | None, events: list[Event], log: list[Record], replaces: bool) -> Change:
+    return _memory_log.addition(log, session_id, [_memory_log.record_of(each, session_id) for each in events], replaces)
+
+
+def _planned(copy: Copy, plan: Callable[[list[Record]], Change]) -> Write | None:
+    kept, records = plan(copy.records)
+    if not records:
+        return None
+    truncate = copy.indexes[kept] if kept < len(copy.records) else None
+    return Write(truncate, messages_of("events", list(map(_memory_log.expanded, records))))
+
+
 def _search(log: list[Record], query: str) -> SearchMemoryResponse:
     memories = _memory_log.memories(log)
-    texts = (" ".join(part.get("text", "") for part in each["content"]["parts"]) for each in memories)
-    best = _keywords.ranked(query, texts)[:MAX_RESULTS]
+    best = _keywords.ranked(query, [each["text"] for each in memories])[:MAX_RESULTS]
     return SearchMemoryResponse(memories=[_entry(memories[position]) for position in best])
 
 
 def _entry(memory: Record) -> MemoryEntry:
     return MemoryEntry(
         id=memory["id"],
-        content=Content.model_validate(memory["content"]),
+        content=Content.model_validate(_memory_log.expanded(memory)["content"]),
         author=memory["author"],
         timestamp=datetime.fromtimestamp(memory["timestamp"]).isoformat(),
     )

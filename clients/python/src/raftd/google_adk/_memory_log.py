@@ -6,12 +6,17 @@
 - A tombstone has `deleted`, the id of an event that must not be remembered again.
 
 Only a deletion rewrites records, since that invalidates every client's cache of the log.
+
+In a client, a record is compact: `content` is JSON text, and `text` has its words. Python's garbage collector ignores
+such a flat dict, and would otherwise pause all threads for a long log.
 """
 
 from collections.abc import Sequence
 from typing import Any
 
 from google.adk.events import Event
+
+from .. import _json
 
 Record = dict[str, Any]
 Change = tuple[int, list[Record]]
@@ -29,7 +34,20 @@ def record_of(event: Event, session_id: str | None) -> Record:
     # No query matches an event without text, so its tool calls and attachments are omitted.
     visible = event.content.model_copy(update={"parts": parts if any(part.text for part in parts) else []})
     content = visible.model_dump(mode="json", exclude_none=True)
-    return record | {"content": content, "author": event.author, "timestamp": event.timestamp}
+    return compact(record | {"content": content, "author": event.author, "timestamp": event.timestamp})
+
+
+def compact(stored: Record) -> Record:
+    if "content" not in stored:
+        return stored
+    text = " ".join(part.get("text", "") for part in stored["content"]["parts"])
+    return stored | {"content": _json.dumps(stored["content"]), "text": text}
+
+
+def expanded(record: Record) -> Record:
+    """The inverse of `compact`."""
+    stored = {name: value for name, value in record.items() if name != "text"}
+    return stored | {"content": _json.loads(record["content"])} if "content" in record else stored
 
 
 def memories(log: Sequence[Record]) -> list[Record]:
