@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
 import pytest
-from langgraph.store.base import PutOp
+from langgraph.store.base import PutOp, SearchOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 from raftd.langgraph._store.reader import CACHE_SIZE
@@ -55,7 +55,7 @@ def test_an_update_keeps_the_time_of_creation_and_drops_old_vectors(clock):
     assert (round((item.updated_at - item.created_at).total_seconds()), item.score) == (60, None)
 
 
-@pytest.mark.parametrize("options", [{}, {"filter": {"n": 1}}, {"query": "without an index"}])
+@pytest.mark.parametrize("options", [{}, {"filter": {"n": 1}}])
 def test_a_search_returns_the_most_recently_updated_first(options, clock):
     store = RaftdStore(MemoryClient(), ttl={"default_ttl": 100})
     for label, key in ["xa", "yb", "xc", "yd", "yb"]:
@@ -140,14 +140,29 @@ def test_a_field_may_have_the_name_of_an_operator():
     assert [item.key for item in store.search(NOTES, filter=query)] == ["query"]
 
 
-@pytest.mark.parametrize("index", [None, INDEX])
-def test_a_query_without_an_index_warns_once(index, caplog):
-    store = RaftdStore(MemoryClient(), index=index)
-    store.search(NOTES)
-    assert not caplog.text
-    asyncio.run(store.asearch(NOTES, query="tea"))
-    store.search(NOTES, query="tea")
-    assert caplog.text.count("has no index") == (index is None)
+def test_a_query_without_an_index_fails_before_its_batch_writes():
+    store = RaftdStore(MemoryClient())
+    with pytest.raises(ValueError, match="has no index"):
+        store.batch([PutOp(NOTES, "a", {}), SearchOp(NOTES, query="tea")])
+    with pytest.raises(ValueError, match="has no index"):
+        asyncio.run(store.asearch(NOTES, query="tea"))
+    assert store.search(NOTES) == store.search(NOTES, query="") == []
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("distance_type", "l2"), ("distance_type", "inner_product"), ("field", "a"), ("text_fields", "a")],
+)
+def test_an_option_of_the_index_that_cannot_take_effect_is_rejected(name, value):
+    with pytest.raises(ValueError, match=name):
+        RaftdStore(MemoryClient(), index=INDEX | {name: value})
+
+
+def test_the_index_of_another_store_takes_effect():
+    others = {"text_fields": "text", "distance_type": "cosine", "ann_index_config": {"kind": "hnsw"}}
+    store = RaftdStore(MemoryClient(), index={"dims": 8, "embed": INDEX["embed"], **others})
+    store.put(NOTES, "a", {"text": "tea", "private": "not for the embedding"})
+    assert store.search(NOTES, query="tea")[0].score == pytest.approx(1)
 
 
 @pytest.mark.parametrize(("fields", "of_item"), [("text", None), (["other"], "text")])

@@ -6,6 +6,7 @@ from copy import deepcopy
 from itertools import cycle
 from pathlib import Path
 from shutil import copytree, rmtree
+from urllib.parse import parse_qsl
 from uuid import uuid4
 
 import pytest
@@ -13,6 +14,7 @@ from guide import REPOSITORY
 from langgraph.store.base import PutOp, SearchOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
+from raftd.langgraph._store.reader import EDGE_PAGE, SMALL_LISTING
 from servers import Response, forward, serving
 from testbed.support.backups import Raftctl
 
@@ -34,11 +36,19 @@ def folder(client):
     return namespace
 
 
+def route_of(path):
+    """The short lists of keys that verify the token's rules have the route `edge`."""
+    route, _, query = path.partition("?")
+    parameters = dict(parse_qsl(query))
+    is_short = parameters.get("limit") in (str(EDGE_PAGE), str(SMALL_LISTING))
+    return "edge" if is_short and parameters.get("values") == "false" else route
+
+
 def record(client, monkeypatch):
     """Returns a list that gets the route and the response of each request."""
 
     def send_and_record(step):
-        exchanges.append((step.request.path.partition("?")[0], response := send(step)))
+        exchanges.append((route_of(step.request.path), response := send(step)))
         return response
 
     send, exchanges = client._transport.send, []
@@ -110,6 +120,7 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
 
     monkeypatch.setattr(f"{READER}.SCAN_PAGE", 3)
     monkeypatch.setattr(f"{READER}.LARGEST_PAGE", 3)
+    monkeypatch.setattr("raftd.langgraph._store.entries.LARGEST_PAGE", 3)
     monkeypatch.setattr("raftd.langgraph._store.matrix.BLOCK_ROWS", 3)
     monkeypatch.setattr(f"{READER}.RETRY_SECONDS", 0)
     cluster = new_cluster("--peers", "", count=1)
@@ -131,7 +142,8 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
     assert outcomes >= {"", "below_floor", "other_cluster"} and ("not_found" in outcomes) == bool(first_release)
 
 
-def test_a_warm_search_is_one_small_request(client, folder, monkeypatch):
+def test_a_warm_search_reads_only_the_changes_and_the_edges(client, folder, monkeypatch):
+    monkeypatch.setattr(f"{READER}.SMALL_LISTING", 10)
     store, other = RaftdStore(client), RaftdStore(client)
     store.search(folder)
     exchanges = record(client, monkeypatch)
@@ -140,8 +152,8 @@ def test_a_warm_search_is_one_small_request(client, folder, monkeypatch):
         other.delete(folder, str(number + 1))
         exchanges.clear()
         assert [item.value["n"] for item in store.search(folder, limit=2)] == [-number, number + 2]
-        [(route, response)] = exchanges
-        assert route == "/v1/changes" and len(response.body) < 1000
+        assert [route for route, _ in exchanges] == ["/v1/changes", "edge", "edge"]
+        assert all(len(response.body) < 1000 for _, response in exchanges)
 
 
 def test_a_store_verifies_its_copy_once_at_each_node(new_cluster, monkeypatch):
@@ -157,7 +169,7 @@ def test_a_store_verifies_its_copy_once_at_each_node(new_cluster, monkeypatch):
 
 
 def test_a_search_does_not_download_every_version_of_a_busy_item(client, folder, monkeypatch):
-    monkeypatch.setattr(f"{READER}.SCAN_PAGE", 5)
+    monkeypatch.setattr("raftd.langgraph._store.entries.LARGEST_PAGE", 5)
     monkeypatch.setattr("raftd.langgraph._store.entries.MAX_SUPERSEDED_BYTES", 20_000)
     store = RaftdStore(client)
     store.search(folder)
@@ -167,7 +179,7 @@ def test_a_search_does_not_download_every_version_of_a_busy_item(client, folder,
     assert store.search(folder)[0].value["n"] == 29
     assert sum(len(response.body) for _, response in exchanges) < 100_000
     exchanges.clear()
-    assert store.search(folder) and len(exchanges) == 1
+    assert store.search(folder) and [route for route, _ in exchanges] == ["/v1/changes", "edge"]
 
 
 def test_a_write_between_the_pages_of_a_scan_is_seen_next_time(node, client, folder, monkeypatch):
@@ -194,7 +206,7 @@ def test_a_foreign_key_that_is_gone_does_not_fail_a_search(client, folder):
 @pytest.mark.parametrize("status", [200, 302, 400, 401, 403, 404, 405, 501, 502])
 def test_a_proxy_that_rejects_the_read_is_asked_again_later(node, client, folder, status, monkeypatch):
     def respond(request):
-        paths.append(request.path.partition("?")[0])
+        paths.append(route_of(request.path))
         return Response(status) if is_blocked and paths[-1] == "/v1/changes" else forward(request, node.url)
 
     def search():

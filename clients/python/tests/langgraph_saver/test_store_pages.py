@@ -9,7 +9,7 @@ from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
 from raftd.langgraph._store import entries
-from raftd.langgraph._store.reader import CACHE_SIZE
+from raftd.langgraph._store.reader import CACHE_SIZE, EDGE_PAGE
 from servers import Response, forward, serving
 
 COUNT, PAGE = 400, 20
@@ -42,7 +42,7 @@ def test_pages_beyond_the_cache_do_not_list_the_keys_again(client, folder, monke
     store = RaftdStore(client)
     found = [item for offset in range(0, COUNT, PAGE) for item in store.search(folder, limit=PAGE, offset=offset)]
     assert [item.value["n"] for item in found] == list(range(COUNT))
-    assert sum(listed) == 0
+    assert max(listed) <= EDGE_PAGE and sum(listed) < COUNT // 2
 
 
 @pytest.mark.parametrize("is_before", [True, False], ids=["before", "after"])

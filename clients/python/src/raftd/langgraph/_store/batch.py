@@ -1,11 +1,10 @@
 """The operations of a store, as steps."""
 
-from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from heapq import merge
-from itertools import chain, islice, repeat, takewhile
+from itertools import chain, islice, repeat
 from math import inf
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
@@ -26,12 +25,11 @@ from .._steps import (
     attempt,
     batches,
     read,
-    read_revisions,
     repeated,
 )
 from .._sweeper import seconds
 from . import vectors
-from .filters import has_fields, meets
+from .filters import has_fields
 from .items import (
     FILES,
     ROOT,
@@ -43,10 +41,10 @@ from .items import (
     StoredItem,
     item_key,
     namespace_prefix,
-    place_of,
 )
 from .listing import Listing
 from .matrix import FLOAT_BYTES, Query, Scored
+from .namespaces import NamespaceLister
 from .reader import Reader
 from .writer import Writer
 
@@ -185,25 +183,11 @@ class Batch:
         assert rows, f"{item.key} was stripped, but is not in the matrix"
         return float(max(query.scores(rows)))
 
-    def _namespaces(self, listing: ListNamespacesOp) -> Steps[list[Namespace]]:
-        """Reads the keys, and of each namespace items until one has not expired, the last written first."""
-        conditions = listing.match_conditions or ()
-        path = next((each.path for each in conditions if each.match_type == "prefix"), ())
-        revisions = yield from read_revisions(namespace_prefix(tuple(takewhile(lambda label: label != "*", path))))
-        members = defaultdict(list)
-        for key in sorted(revisions, key=revisions.__getitem__, reverse=True):
-            namespace, _ = place_of(key)
-            if all(meets(namespace, condition) for condition in conditions):
-                members[namespace[: listing.max_depth]].append(key)
-        found: list[Namespace] = []
-        for namespace in sorted(members):
-            if len(found) >= listing.offset + listing.limit:
-                break
-            for key in members[namespace]:
-                if not self.omits_expired or self._visible((yield from read(key))):
-                    found.append(namespace)
-                    break
-        return found[listing.offset :]
+    def _namespaces(self, operation: ListNamespacesOp) -> Steps[list[Namespace]]:
+        def is_live(entry: KeyValue) -> bool:
+            return self._visible(entry) is not None
+
+        return NamespaceLister(operation, self.reader, is_live if self.omits_expired else None).steps()
 
     def _visible(self, entry: KeyValue | None) -> StoredItem | None:
         item = StoredItem.read(entry) if entry else None

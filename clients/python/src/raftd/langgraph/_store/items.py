@@ -19,6 +19,9 @@ from .._keys import LONGEST_KEY
 
 ROOT = "langgraph/store/"
 FILES = Files(ROOT, "langgraph/uploads/")
+NAME_MARK = "!"
+END = "\x7f"
+"""Sorts after every character of a key."""
 Namespace = tuple[str, ...]
 
 TTL_MARGIN = 0.05
@@ -33,7 +36,7 @@ def namespace_prefix(namespace: Namespace) -> str:
 
 def item_key(namespace: Namespace, name: str) -> str:
     """Raises ValueError if it is too long."""
-    key = f"{namespace_prefix(namespace)}!{_encoded(name)}"
+    key = f"{namespace_prefix(namespace)}{NAME_MARK}{_encoded(name)}"
     if len(key) > LONGEST_KEY:
         raise ValueError(
             f"the key {key[:100]}… has {len(key)} bytes and raftd allows {LONGEST_KEY}: "

@@ -31,6 +31,8 @@ class Listing:
     by_key: dict[str, Listed] = field(default_factory=dict)
     outside_matrix: dict[str, Listed] = field(default_factory=dict)
     """The items whose vectors are in a heap, or have other dimensions."""
+    edges: tuple[str, ...] = ()
+    """The smallest and the greatest key."""
     items_size: int = 0
     first_expiry: float = inf
     """No item expires earlier."""
@@ -45,6 +47,10 @@ class Listing:
     def size(self) -> int:
         """Its approximate memory, in bytes."""
         return self.items_size + (self.matrix.size if self.matrix else 0)
+
+    def can_rank(self, dimensions: int | None) -> bool:
+        """Whether it serves a search whose query has these dimensions, or that has no query."""
+        return dimensions in (None, self.matrix and self.matrix.dimensions)
 
     def updated(self, updates: Updates) -> Steps["Listing"]:
         if not updates.items:
@@ -80,6 +86,7 @@ class Listing:
             items=items,
             by_key=by_key,
             outside_matrix=outside,
+            edges=(min(by_key), max(by_key)) if by_key else (),
             items_size=size,
             first_expiry=expiry,
         )

@@ -1,23 +1,26 @@
 """Reads items through bounded caches. Each search validates them, so it never uses a stale item."""
 
 import logging
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from math import ceil, inf
 from operator import attrgetter
 from time import monotonic
 
 from ... import KeyValue, WrongAddress
+from ... import _heaps as heaps
 from ... import _keys as kv
 from ..._access import Access
 from ..._cache import Cache
-from ..._messages import Answer
-from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, read, read_pages
-from .entries import entries_of, read_changes, read_entries, read_singly, scan_pages
-from .items import Listed, StoredItem
+from ..._messages import Answer, Page
+from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, answer_to, read_pages
+from .entries import MAX_SINGLE_READS, entries_of, read_changes, read_entries, read_singly, scan_pages
+from .items import END, Listed, StoredItem
 from .listing import Listing, Updates
 from .matrix import Matrix
+from .turns import Queues, Turn
 
 CACHE_SIZE = 256 * 1024 * 1024
 LISTINGS_SHARE = 1 / 2
@@ -28,10 +31,13 @@ SCAN_PAGE = 250
 """With larger pages, the node and the client work in parallel for less of the time."""
 RETRY_SECONDS = 60.0
 """After the read of changes was rejected, a prefix is listed for this long."""
+SMALL_LISTING = 100
+"""Fewer keys are listed in one request, to verify the first and the last. Otherwise each takes a page of EDGE_PAGE."""
+EDGE_PAGE = 8
 
 
 class Reader:
-    """Listings and files are cached for each token. An item is used only if the token's listing has it."""
+    """Listings are cached for each token. An item is used only if the token's listing has it."""
 
     def __init__(self, access: Access, cache_size: int) -> None:
         if not cache_size > 0:
@@ -43,24 +49,16 @@ class Reader:
         self._items: Cache[StoredItem] = Cache(ceil(cache_size * ITEMS_SHARE))
         self._files: Cache[bytes] = Cache(ceil(cache_size * FILES_SHARE))
         self._warning_size = cache_size * LISTINGS_SHARE
+        self._queues = Queues()
 
     def listing(self, prefix: str, dimensions: int | None) -> Steps[Listing]:
         """Includes every write that was acknowledged before the call. With `dimensions`, it has a matrix."""
         token = self._access.fingerprint
-        known = self._listings.get((token, prefix))
-        if known and known.matrix:
-            dimensions = dimensions or known.matrix.dimensions
-        if known and dimensions != (known.matrix and known.matrix.dimensions):
-            known = None
-        listing = yield from self._current(prefix, known, Matrix(dimensions) if dimensions else None)
-        size = listing.size
-        if token == self._access.fingerprint:
-            self._listings.put((token, prefix), listing, size)
-        if size > self._warning_size:
-            self._warning_size = inf
-            problem = "each search of %s downloads all its items: give RaftdStore a cache_size above %d"
-            logging.getLogger("raftd.langgraph").warning(problem, prefix, size / LISTINGS_SHARE)
-        return listing
+        refresh = partial(self._refresh, token, prefix, dimensions)
+        turn = Turn(self._queues, (token, prefix), lambda listing: listing.can_rank(dimensions), refresh)
+        yield turn
+        assert turn.listing
+        return turn.listing
 
     def read(self, listed: Sequence[Listed]) -> Steps[dict[str, StoredItem]]:
         """Up to LARGEST_TRANSACTION items with their bodies, as listed or newer. It may omit deleted ones.
@@ -76,37 +74,60 @@ class Reader:
         """The item with the contents of its heap. Raises Overtaken if it was replaced or deleted."""
         if item.file is None:
             return item
-        key = self._access.fingerprint, item.file
-        rest = self._files.get(key) or (yield from item.file.load())
-        if rest is None:
+        if rest := self._files.get(item.file):
+            # Heaps have rules of their own. This raises Forbidden as the download would.
+            yield from answer_to(heaps.tags(item.file.heap))
+        elif (rest := (yield from item.file.load())) is None:
             raise Overtaken
-        self._files.put(key, rest, len(rest))
+        self._files.put(item.file, rest, len(rest))
         return replace(item, body=item.body + rest, file=None)
 
-    def entries(self, keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
+    def entries(self, keys: Sequence[str], max_single_reads: int = MAX_SINGLE_READS) -> Steps[list[KeyValue | None]]:
         """Up to LARGEST_TRANSACTION keys, from the cluster."""
         if self._has_transactions:
             with suppress(WrongAddress):
-                return (yield from read_entries(keys))
+                return (yield from read_entries(keys, max_single_reads))
         entries = yield from read_singly(keys)
         self._has_transactions = False
         return entries
 
+    def _refresh(
+        self, token: bytes, prefix: str, dimensions: int | None, last: Listing | None
+    ) -> Steps[tuple[Listing, bool]]:
+        """Also returns whether the client still has this token."""
+        known = self._listings.get((token, prefix)) or last
+        if known and not known.can_rank(dimensions):
+            known = None
+        matrix = known.matrix if known else None
+        dimensions = dimensions or (matrix.dimensions if matrix else None)
+        listing = yield from self._current(prefix, known, Matrix(dimensions) if dimensions else None)
+        size = listing.size
+        if has_same_token := token == self._access.fingerprint:
+            self._listings.put((token, prefix), listing, size)
+        if size > self._warning_size:
+            self._warning_size = inf
+            problem = "each search of %s downloads all its items: give RaftdStore a cache_size above %d"
+            logging.getLogger("raftd.langgraph").warning(problem, prefix, size / LISTINGS_SHARE)
+        return listing, has_same_token
+
     def _current(self, prefix: str, known: Listing | None, empty: Matrix | None) -> Steps[Listing]:
         processes = known.processes if known else frozenset()
+        cursor = None
         if known and known.cursor:
-            changes = yield from read_changes(prefix, SCAN_PAGE, known.cursor)
+            changes = yield from read_changes(prefix, known.cursor, known.by_key)
             if changes.cursor and changes.processes <= processes:
                 yield from self._parse(known, changes.entries, updates := Updates())
-                return (yield from replace(known, cursor=changes.cursor).updated(updates))
+                known = yield from replace(known, cursor=changes.cursor).updated(updates)
+                if (yield from _has_same_edges(prefix, known, changes.revision)):
+                    return known
+            cursor = changes.cursor
             processes |= changes.processes
             if changes.code in ("other_cluster", "never_reached"):
                 known = None
-        cursor = None
         retry_at = known.retry_at if known else 0.0
-        if monotonic() >= retry_at:
+        if cursor is None and monotonic() >= retry_at:
             # It precedes the listing, so that the next search sees what is written between two pages.
-            start = yield from read_changes(prefix, SCAN_PAGE)
+            start = yield from read_changes(prefix)
             cursor, processes = start.cursor, processes | start.processes
             retry_at = 0.0 if cursor else monotonic() + RETRY_SECONDS
         listing = (yield from self._relisted(prefix, known)) if known else None
@@ -127,14 +148,20 @@ class Reader:
         """Lists the keys, and downloads those that differ. None if a scan is cheaper, or the cluster is another one."""
         revisions = dict((yield from read_pages(kv.revisions(prefix, LARGEST_PAGE), lambda pair: pair)))
         kept = {item.key: item for item in known.items if revisions.get(item.key) == item.revision}
-        if 2 * len(kept) < len(revisions) or not (yield from _has_same_history(kept.values())):
+        if 2 * len(kept) < len(revisions):
             return None
+        # A new or restored cluster repeats revisions. The newest item shows that, since its header has a time.
+        newest = max(kept.values(), key=attrgetter("revision"), default=None)
+        keys = ([newest.key] if newest else []) + sorted(revisions.keys() - kept.keys())
         updates = Updates(dict.fromkeys(known.by_key.keys() - kept.keys()))
-        changed = sorted(revisions.keys() - kept.keys())
-        for start in range(0, len(changed), LARGEST_TRANSACTION):
-            keys = changed[start : start + LARGEST_TRANSACTION]
-            entries = yield from self.entries(keys)
-            yield from self._parse(known, dict(zip(keys, entries, strict=True)), updates)
+        for start in range(0, len(keys), LARGEST_TRANSACTION):
+            part = keys[start : start + LARGEST_TRANSACTION]
+            entries = dict(zip(part, (yield from self.entries(part, max_single_reads=2)), strict=True))
+            if newest and start == 0:
+                entry = entries.pop(newest.key)
+                if entry is None or StoredItem.read(entry).listed != newest:
+                    return None
+            yield from self._parse(known, entries, updates)
         return (yield from known.updated(updates))
 
     def _parse(self, listing: Listing, entries: Mapping[str, KeyValue | None], updates: Updates) -> Steps[None]:
@@ -160,10 +187,17 @@ class Reader:
         return item
 
 
-def _has_same_history(items: Collection[Listed]) -> Steps[bool]:
-    """A new or restored cluster repeats revisions. The newest item shows that, since its header has a time."""
-    if not items:
-        return True
-    newest = max(items, key=attrgetter("revision"))
-    entry = yield from read(newest.key)
-    return entry is not None and StoredItem.read(entry).listed == newest
+def _has_same_edges(prefix: str, listing: Listing, revision: int) -> Steps[bool]:
+    """Whether the token's rules still show exactly the keys of a listing that is current at `revision`.
+
+    A node narrows a list or a read of changes to one longer prefix, and reports no change of rules. That prefix is one
+    range of keys, so other rules add or remove keys at an end of the listing."""
+    size = SMALL_LISTING if len(listing.items) < SMALL_LISTING else EDGE_PAGE
+    head: Page[tuple[str, int]] = yield from answer_to(kv.revisions(prefix, size))
+    seen = dict(head.items)
+    if head.next and listing.edges:
+        last = listing.edges[-1]
+        just_before = last[:-1] + chr(ord(last[-1]) - 1) + END
+        seen.update((yield from answer_to(kv.revisions(prefix, EDGE_PAGE, just_before))).items)
+    has_no_others = all(key in listing.by_key or written > revision for key, written in seen.items())
+    return has_no_others and all(key in seen for key in listing.edges)

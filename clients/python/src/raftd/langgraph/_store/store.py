@@ -1,7 +1,6 @@
 """The store as LangGraph calls it: it embeds texts, and carries out the steps of `batch`."""
 
 import asyncio
-import logging
 import time
 from collections.abc import Iterable
 from contextlib import AbstractContextManager
@@ -22,6 +21,7 @@ from .batch import Batch, sweep
 from .items import FILES
 from .matrix import load_numpy
 from .reader import CACHE_SIZE, Reader
+from .vectors import checked
 from .writer import Writer
 
 
@@ -29,7 +29,7 @@ class RaftdStore(BaseStore):
     """Long-term memory in raftd, with blocking and async methods.
 
     With `index`, `search` ranks items by cosine similarity to the query. Without a query, it returns the most recently
-    updated first. So does a query without `index`, which logs a warning once.
+    updated first. A query without `index` raises ValueError, as does an option of `index` that cannot take effect.
 
     Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
     only what has changed. The store caches about `cache_size` bytes for that, 256 MiB by default. Half of it holds the
@@ -58,7 +58,7 @@ class RaftdStore(BaseStore):
         part_size: int = PART_SIZE,
         cache_size: int = CACHE_SIZE,
     ):
-        self.index_config = index
+        self.index_config = checked(index) if index else None
         self.embeddings = ensure_embeddings(index.get("embed")) if index else None
         if index:
             # In the first query, this import would block the event loop.
@@ -66,7 +66,6 @@ class RaftdStore(BaseStore):
         self.ttl_config = ttl
         ttl = ttl or {}
         seconds("default_ttl", ttl.get("default_ttl"))
-        self._warns_of_query = not index
         self._omits_expired = ttl.get("omit_expired", True)
         self._refreshes_on_read = ttl.get("refresh_on_read", True)
         self._serde = serde or JsonPlusSerializer()
@@ -126,10 +125,9 @@ class RaftdStore(BaseStore):
             self._writer,
             files,
         )
-        if self._warns_of_query and batch.queries:
-            self._warns_of_query = False
-            logging.getLogger("raftd.langgraph").warning(
-                "this RaftdStore has no index, so search ignores its query and returns the most recently updated "
-                "items. Pass index= to RaftdStore: the index in langgraph.json does not apply to it."
+        if batch.queries and not self.index_config:
+            raise ValueError(
+                "this RaftdStore has no index, so it cannot search by a query: omit the query, or pass index= to "
+                "RaftdStore. The index in langgraph.json does not apply to it."
             )
         return batch
