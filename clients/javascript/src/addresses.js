@@ -13,11 +13,10 @@ const ROUTE = /\/(v1|v3|v3beta|mcp|sse|message|ui|raft|metrics|livez|readyz|heal
 /** An address that does not lead to the client API. Its message says what to use instead. */
 export class Misdirected extends Error {
   /** @param {string} message */
-  constructor(message, { reachesRaftd = false, mayHaveSucceeded = false } = {}) {
+  constructor(message, { reachesRaftd = false } = {}) {
     super(message);
     /** True if the address is right, and only this request or its response went astray. */
     this.reachesRaftd = reachesRaftd;
-    this.mayHaveSucceeded = mayHaveSucceeded;
   }
 }
 

@@ -10,6 +10,8 @@ import { ifRevision, segment } from "./wire.js";
 /** @typedef {import("./transport.js").Request} Request */
 /** @typedef {import("./wire.js").Integer} Integer */
 
+const DEFAULT_TTL_SECONDS = 3600;
+
 /** Takes one call at a time, and none after a failure whose outcome is unknown. */
 export class Binding {
   /** @type {{ revision: Integer, epoch: Integer, nextIndex: number }} */
@@ -30,7 +32,10 @@ export class Binding {
     this.subject = `write to session ${log.name}`;
   }
 
-  /** @param {number | null} ttl @param {boolean} takeOver @param {boolean} ifExists */
+  /**
+   * Returns the log's TTL. Without `ttl`, a new log gets the default, and an existing one keeps its own.
+   * @param {number | null | undefined} ttl @param {boolean} takeOver @param {boolean} ifExists
+   */
   bind(ttl, takeOver, ifExists) {
     const attempt = async () => {
       const info = await this.#log.info({ signal: this.#signal });
@@ -41,7 +46,9 @@ export class Binding {
         throw new LogHasWriter(message, { code: "log_has_writer" });
       }
       this.head = info ?? { revision: 0, epoch: 0, nextIndex: 0 };
-      await this.#send(writeBody([], { ttl }, { writer: true }), this.#keyed(this.lease));
+      const given = ttl === undefined && !info ? DEFAULT_TTL_SECONDS : ttl;
+      await this.#send(writeBody([], { ttl: given }, { writer: true }), this.#keyed(this.lease));
+      return given === undefined ? info?.ttl : given;
     };
     return retryOnMismatch(attempt, this.#signal);
   }

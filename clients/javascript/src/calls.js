@@ -6,17 +6,13 @@ import { INDEX, KEY_WRITES, TEXT } from "./arguments.js";
  * @typedef {object} Call
  * @property {string[]} names The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
  * @property {Record<string, import("./arguments.js").Type>} [types] Those that differ from the option's usual type.
- * @property {boolean} [isWrite] It rejects the conditions that are not in `names`.
+ * @property {boolean} [isWrite] Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
  * @property {boolean} [neverCreates] It does nothing to an absent target, so it honours `ifExists` without reading it.
- * @property {boolean} [changesNoData] A shared `lease` has nothing to guard.
- * @property {boolean} [sharesConditions] It only warns of conditions, which may be meant for other calls.
- * @property {boolean} [isPart] It is part of a write, not an object that calls share, so it rejects `lease` too.
  * @property {string} [advice] What to use instead of a rejected condition. By default, its own conditions.
- * @property {string} [prefers] The name that counts if one object has the revisions of both a log and a key or heap.
  */
 
 /** The traits of a call that acquires or releases a lease. */
-export const LOCK = { isWrite: true, changesNoData: true, sharesConditions: true };
+export const LOCK = { isWrite: true };
 
 /** @type {(...names: string[]) => Call} */
 const read = (...names) => ({ names: [...names, "signal"] });
@@ -25,9 +21,7 @@ const basicWrite = (...names) => ({ ...read(...names), isWrite: true });
 /** @type {(...names: string[]) => Call} */
 const write = (...names) => basicWrite(...names, "lease", "idempotencyKey");
 /** @type {(...names: string[]) => Call} */
-const swap = (...names) => ({ ...write(...names, "ifRevision"), prefers: "expectedRevision" });
-/** @type {(...names: string[]) => Call} */
-const lock = (...names) => ({ ...basicWrite(...names), ...LOCK });
+const swap = (...names) => write(...names, "ifRevision");
 /** @type {(call: Call) => Call} */
 const ofExisting = (call) => ({ ...call, neverCreates: true });
 /** @type {(call: Call) => Call} */
@@ -46,7 +40,7 @@ export const CALLS = {
   "Client.transaction": { ...write("otherwise", "ttl", "endsWith"), advice: "use its conditions, or lease" },
   "Client.watch": read("fromRevision", "after"),
   "Client.feed": read("keys", "sessions", "session", "heaps", "fromRevision", "after", "expand"),
-  "Client.lease": lock("owner", "ttl", "value", "wait", "releaseOn"),
+  "Client.lease": basicWrite("owner", "ttl", "value", "wait", "releaseOn"),
   "Client.holder": read("after", "wait"),
   "Client.holders": read(),
   "Client.sessions": read("order"),
@@ -55,7 +49,7 @@ export const CALLS = {
   "Client.deleteSessions": ofExisting(write()),
   "Client.heaps": read(),
   "Client.taggedHeaps": read("prefix"),
-  "Client.purge": { ...ofExisting(basicWrite("timeout")), changesNoData: true },
+  "Client.purge": ofExisting(basicWrite("timeout")),
 
   "Session.append": write("inputHeap", "outputFs", "meta", "tags", "expectedHead", "expectedIndex"),
   "Session.appendMessage": withKeys(write("id", ...LOG_CHANGES, "close")),
@@ -74,7 +68,7 @@ export const CALLS = {
   "Session.info": read(),
   "Session.fork": ofExisting(write("through")),
   "Session.trim": ofExisting(write()),
-  "Session.delete": { ...ofExisting(write("ifRevision")), prefers: "ifRevision" },
+  "Session.delete": ofExisting(swap()),
 
   "Heap.write": swap("type"),
   "Heap.compose": swap(),
@@ -95,7 +89,7 @@ export const CALLS = {
   "Reply.run": ofExisting(basicWrite("leaseTtl", "wait")),
 
   "Queue.add": basicWrite("id", "delay", "lease"),
-  "Queue.job": { names: ["id", "delay"], isWrite: true, isPart: true },
+  "Queue.job": { names: ["id", "delay"], isWrite: true },
   "Queue.work": basicWrite("concurrency", "attempts", "leaseTtl", "backoff", "grace"),
   "Queue.stats": read(),
   "Queue.failed": read(),
@@ -105,9 +99,8 @@ export const CALLS = {
     names: ["prefix", "ttl", "foldSessionSummary", "lease"],
     types: { prefix: TEXT },
     isWrite: true,
-    sharesConditions: true,
   },
-  "RaftdSessionStore.exclusive": lock("wait", "leaseTtl", "owner", "releaseOn"),
+  "RaftdSessionStore.exclusive": basicWrite("wait", "leaseTtl", "owner", "releaseOn"),
   "UserData.conversations": read("limit", "after"),
   "UserData.search": read("limit", "after", "match"),
   "UserData.setTitle": ofExisting(basicWrite("lease")),

@@ -5,7 +5,7 @@ import { hasAttachmentName, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
-import { checkCondition, checkOperation, checkOptions, reportUnread, takeNoOptions, warnOnce } from "./options.js";
+import { checkCondition, checkOperation, checkOptions, rejectUnread, takeNoOptions } from "./options.js";
 import { purge } from "./purge.js";
 import { Queue } from "./queue.js";
 import { Replies } from "./reply.js";
@@ -42,7 +42,7 @@ export class Client {
     const last = nodes.at(-1);
     const hasOptions = typeof last === "object" && last !== null && !(last instanceof URL) && !ArrayBuffer.isView(last);
     if (last instanceof Promise) throw new TypeError("an address or the options are a Promise: is an `await` missing?");
-    if (hasOptions) reportUnread("new Client", last, { names: ["token", "authority", "timeout"] });
+    if (hasOptions) rejectUnread("new Client", last, { names: ["token", "authority", "timeout"] });
     this.#transport = hasOptions ? new Transport(nodes.slice(0, -1), last) : new Transport(nodes, {});
   }
 
@@ -128,10 +128,10 @@ export class Client {
     checkOptions("Client.transaction", options);
     conditions.forEach(checkCondition);
     [...operations, ...options.otherwise ?? []].forEach(checkOperation);
-    let compare = conditions.flatMap(comparisonsOf);
+    const compare = conditions.flatMap(comparisonsOf);
     if (compare.length > MAX_COMPARISONS && conditions.length <= MAX_COMPARISONS) {
-      warnOnce("a transaction with this many entries as conditions compares only their values: pass { key, revision }");
-      compare = conditions.map((each) => comparisonsOf(each)[0]);
+      const problem = `the conditions need ${compare.length} comparisons, and the limit is ${MAX_COMPARISONS}`;
+      throw new RangeError(`${problem}. An entry needs two: pass { key, revision } instead`);
     }
     const json = { compare, then: operations.map(operationOf), else: (options.otherwise ?? []).map(operationOf) };
     const expects = ["results", "succeeded", "revision"];

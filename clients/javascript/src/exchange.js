@@ -13,12 +13,32 @@ import { Answer } from "./wire.js";
 /** @typedef {import("./transport.js").Request} Request */
 /** @typedef {{ token?: import("./transport.js").ClientOptions["token"], authority?: string }} Credentials */
 
-export const RETRIED = [408, 429, 500, 502, 503, 504];
+const RETRIED = [408, 429, 500, 502, 503, 504];
+/** Of those, the ones with which raftd says that nothing was changed. */
+const NOTHING_DONE = [429, 503];
 const NOT_SENT = /ECONNREFUSED|Connection ?refused|ENOTFOUND|EAI_AGAIN|certificate/i;
+
+/**
+ * Whether another attempt may succeed. Gateways have statuses of their own, such as Cloudflare's 520 to 530.
+ * @param {Answer} answer
+ */
+export function isRetried(answer) {
+  return RETRIED.includes(answer.status) || (answer.status > Math.max(...RETRIED) && !answer.code);
+}
+
+/**
+ * Whether raftd itself says that it has not applied the request. A proxy's page proves nothing.
+ * @param {Answer} answer
+ */
+function isRejection(answer) {
+  return answer.status >= 400 && Boolean(answer.code) && (!isRetried(answer) || NOTHING_DONE.includes(answer.status));
+}
 
 export class Exchange {
   /** Whether the request may have reached the node. */
   wasSent = false;
+  /** Whether raftd has rejected it. */
+  wasRejected = false;
   /** The time until the last progress of an upload. */
   movingSeconds = 0;
   #node;
@@ -83,7 +103,9 @@ export class Exchange {
       }
       this.#watchdog.signal.throwIfAborted();
       this.wasSent = true;
-      return await this.#authenticate(request, await this.#send(request, headers), seconds);
+      const answer = await this.#send(request, headers);
+      this.wasRejected = isRejection(answer);
+      return await this.#authenticate(request, answer, seconds);
     } catch (error) {
       throw request.upload?.failure ?? (error instanceof Misdirected ? error : new NoAnswer(error));
     }
@@ -94,7 +116,7 @@ export class Exchange {
    * @param {Request} request @param {Answer} answer @param {number} seconds
    */
   async #authenticate(request, answer, seconds) {
-    const origin = RETRIED.includes(answer.status) || request.isFinal?.(answer) ? "genuine" : originOf(request, answer);
+    const origin = isRetried(answer) || request.isFinal?.(answer) ? "genuine" : originOf(request, answer);
     if (origin === "genuine") return answer;
     if (origin === "foreign") this.#node.isVerified = false;
     const undecided = await this.#verify(seconds);
@@ -106,7 +128,7 @@ export class Exchange {
     if (origin === "plausible") return answer;
     const advice = "Check for a proxy that rewrites paths or responses, and that the server has this feature.";
     const what = `${this.#node.url} is a raftd node, but the request got an unexpected response (${describe(answer)}).`;
-    throw new Misdirected(`${what} ${advice}`, { reachesRaftd: true, mayHaveSucceeded: answer.status < 400 });
+    throw new Misdirected(`${what} ${advice}`, { reachesRaftd: true });
   }
 
   /**

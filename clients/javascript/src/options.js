@@ -1,25 +1,17 @@
-// Makes every option take effect, or reports it: a write rejects a condition that it cannot honour, and any other name
-// that a call does not read gets a warning. It is not an error, since programs share one object between calls.
+// Makes every option take effect: a call throws a TypeError for a name that it does not read, before any request.
 
 import { check, isObject, OPTIONS, typeName } from "./arguments.js";
 import { CALLS } from "./calls.js";
-import { LeaseLost } from "./errors.js";
-import { warn } from "./runtime.js";
 
 /** @typedef {import("./calls.js").Call} Call */
 
 const REVISIONS = ["ifRevision", "expectedRevision"];
 const GUARDS = [...REVISIONS, "ifExists", "expectedIndex", "expectedHead"];
 /** With those of REST, MCP and raftctl. */
-const CONDITIONS = [...GUARDS, "ifMatch", "ifNoneMatch", "ifLease", "endLease", "dryRun"];
-/** Names may come from data, so the memory for them is limited. */
-const MAX_WARNINGS = 1000;
+const CONDITIONS = [...GUARDS, "ifMatch", "ifNoneMatch", "ifLease", "endLease", "dryRun", "lease"];
 
 /** @param {string} name */
 const folded = (name) => name.replace(/[-_]/g, "").toLowerCase();
-const CONDITION_BY_FOLDED_NAME = new Map(CONDITIONS.map((name) => [folded(name), name]));
-/** @type {Set<string>} */
-const warned = new Set();
 
 /**
  * Checks the options of a call, and returns those that it reads. A revision is returned as `ifRevision`.
@@ -33,7 +25,7 @@ export function checkOptions(subject, options) {
   // A falsy value comes from `ttl && { ttl }`.
   if (!options && options !== null) return known;
   checkIsObject(options, call);
-  const revision = call.names.includes("ifRevision") ? revisionName(subject, options, call) : "";
+  const revision = call.names.includes("ifRevision") ? revisionName(subject, options) : "";
   for (const name of call.names) {
     const given = name === "ifRevision" ? revision : name;
     const value = /** @type {any} */ (options)[given];
@@ -42,7 +34,7 @@ export function checkOptions(subject, options) {
     known[name] = value;
   }
   if (call.isWrite) known.keys?.forEach(checkOperation);
-  reportUnread(subject, options, call);
+  rejectUnread(subject, options, call);
   return known;
 }
 
@@ -57,46 +49,37 @@ function checkIsObject(options, { names }) {
   }
 }
 
-/** @param {string} subject @param {any} options @param {Call} call */
-function revisionName(subject, { ifRevision, expectedRevision }, { prefers }) {
+/** @param {string} subject @param {any} options */
+function revisionName(subject, { ifRevision, expectedRevision }) {
   if (ifRevision === undefined) return "expectedRevision";
   if (expectedRevision === undefined || String(ifRevision) === String(expectedRevision)) return "ifRevision";
-  const problem = `${subject} got different values for ifRevision and expectedRevision`;
-  if (!prefers) throw new TypeError(`${problem}: pass only ifRevision`);
-  warnOnce(`${problem}, and uses ${prefers}: pass only one`);
-  return prefers;
+  throw new TypeError(`${subject} got different values for ifRevision and expectedRevision: pass only ifRevision`);
 }
 
 /**
- * Throws for the conditions among the members that a write does not read, and warns of the others.
+ * Throws for a member that the call does not read, unless the call has the same result with it.
  * @param {string} subject @param {any} members @param {Call} call
  */
-export function reportUnread(subject, members, call) {
-  const unread = namesOf(members).filter((name) =>
+export function rejectUnread(subject, members, call) {
+  const unread = namesOf(members).find((name) =>
     !call.names.includes(name === "expectedRevision" ? "ifRevision" : name) && members[name] !== undefined &&
     !isRedundant(name, members[name], call)
   );
-  const condition = call.isWrite && !call.sharesConditions &&
-    unread.find((name) => isCondition(name, members[name], call));
-  if (condition) throw new TypeError(`${subject} does not take the option ${condition}: ${adviceFor(condition, call)}`);
-  if (unread.includes("lease") && members.lease?.isHeld === false && !call.changesNoData) {
-    throw new LeaseLost(`${subject}: the lease ${members.lease.name} is no longer held. Stop the work.`);
-  }
-  for (const name of unread) {
-    warnOnce(`${subject} ignores the option ${name}: it takes ${call.names.join(", ") || "no options"}`);
+  if (unread !== undefined) {
+    throw new TypeError(`${subject} does not take the option ${unread}: ${adviceFor(unread, call)}`);
   }
 }
 
 /**
- * The object's own names, and the conditions that it inherits.
+ * The object's own names, and those that it inherits.
  * @param {object} members
  */
 function namesOf(members) {
-  const names = Object.keys(members);
-  if (Object.getPrototypeOf(members) === Object.prototype) return names;
-  for (const name in members) if (CONDITION_BY_FOLDED_NAME.has(folded(name))) names.push(name);
+  if (Object.getPrototypeOf(members) === Object.prototype) return Object.keys(members);
   // The getters of a class are not enumerable.
-  return [...names, ...CONDITIONS, "lease"];
+  const names = [...CONDITIONS];
+  for (const name in members) names.push(name);
+  return names;
 }
 
 /** @param {string} name @param {unknown} value @param {Call} call */
@@ -106,30 +89,14 @@ function isRedundant(name, value, { isWrite, neverCreates }) {
   return neverCreates && isExistence;
 }
 
-/**
- * False also for a value that requests nothing, such as `dryRun: false`.
- * @param {string} name @param {unknown} value @param {Call} call
- */
-function isCondition(name, value, { isPart }) {
-  if (name === "lease") return isPart && value !== null;
-  const condition = CONDITION_BY_FOLDED_NAME.get(folded(name));
-  if (!condition) return false;
-  if (["ifExists", "endLease", "dryRun"].includes(condition)) return Boolean(value);
-  return value !== null || condition === "expectedHead" || REVISIONS.includes(name);
-}
-
 /** @param {string} name @param {Call} call */
-function adviceFor(name, { names, advice }) {
+function adviceFor(name, { names, isWrite, advice }) {
+  if (!isWrite || !CONDITIONS.some((condition) => folded(condition) === folded(name))) {
+    return `it takes ${names.join(", ") || "no options"}`;
+  }
   if (folded(name) === "dryrun") return "it has no dry run, so read or list the data instead";
   const guards = [...GUARDS, "lease"].filter((guard) => names.includes(guard));
   return advice ?? (guards.length > 0 ? `guard it with ${guards.join(" or ")}` : "it cannot be conditional");
-}
-
-/** @param {string} message */
-export function warnOnce(message) {
-  if (warned.has(message) || warned.size === MAX_WARNINGS) return;
-  warned.add(message);
-  warn(`raftd: ${message}.`);
 }
 
 /**
@@ -139,19 +106,20 @@ export function warnOnce(message) {
 export function checkOperation(operation) {
   const names = "put" in operation ? ["put", "value"] : "get" in operation ? ["get"] : ["delete"];
   const advice = "use the conditions of the whole write, such as a transaction's { key, revision }";
-  const call = { names, isWrite: true, isPart: true, neverCreates: names[0] !== "put", advice };
-  reportUnread(`the operation { ${names[0]} }`, operation, call);
+  const call = { names, isWrite: true, neverCreates: names[0] !== "put", advice };
+  rejectUnread(`the operation { ${names[0]} }`, operation, call);
 }
 
 /** @param {import("./client.js").Condition} condition */
 export function checkCondition(condition) {
-  const names = ["key", "exists", "revision", "value" in condition ? "value" : "value_base64"];
+  // An entry from `get` also has its value as `text`.
+  const names = ["key", "exists", "revision", ..."value" in condition ? ["value", "text"] : ["value_base64"]];
   const advice = "use { key, exists }, { key, revision } or { key, value }";
-  reportUnread("a transaction's condition", condition, { names, isWrite: true, isPart: true, advice });
+  rejectUnread("a transaction's condition", condition, { names, isWrite: true, advice });
 }
 
 /**
- * Reports an object after the arguments of methods that have no options. Writes must be asynchronous.
+ * Rejects an object after the arguments of methods that have no options, except the event that a listener gets.
  * @param {{ name: string, prototype: any }} type @param {string[]} methods @param {Omit<Call, "names">} [traits]
  */
 export function takeNoOptions({ name, prototype }, methods, traits) {
@@ -159,11 +127,12 @@ export function takeNoOptions({ name, prototype }, methods, traits) {
   for (const method of methods) {
     prototype[method] = new Proxy(prototype[method], {
       apply(target, self, given) {
-        const options = given.slice(target.length).find(isObject);
+        const options = given.slice(target.length).find((each) => isObject(each) && !(each instanceof Event));
         try {
-          if (options) reportUnread(`${name}.${method}`, options, call);
+          if (options) rejectUnread(`${name}.${method}`, options, call);
         } catch (error) {
-          return Promise.reject(error);
+          if (call.isWrite || target.constructor.name === "AsyncFunction") return Promise.reject(error);
+          throw error;
         }
         return target.apply(self, given);
       },

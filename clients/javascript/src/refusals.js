@@ -12,7 +12,7 @@ const KINDS = {
 
 /**
  * @param {string} subject @param {{ status: number, failure: any }} answer
- * @param {boolean} outcomeUnknown Whether an earlier attempt may have carried out the write.
+ * @param {boolean} outcomeUnknown Whether the write may have been applied: by an earlier attempt, or behind a proxy.
  */
 export function refusal(subject, { status, failure }, outcomeUnknown) {
   const { error, code, owner, revision } = failure;
@@ -31,7 +31,10 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   if (code === "outcome_erased") {
     return new errors.OutcomeErased(`${what} Do not retry: read the current state.`, { code, outcomeUnknown: true });
   }
-  if (status === 410) return Object.assign(new errors.Compacted(what, { code }), { revision });
+  if (status === 410 && code) return Object.assign(new errors.Compacted(what, { code }), { revision });
+  if ((status === 409 || status === 412) && outcomeUnknown && !code) {
+    return new errors.Conflict(`${what} The write may have been applied: read before you retry.`, { outcomeUnknown });
+  }
   if ((status === 409 || status === 412) && code !== "too_many_keys") {
     const conflict = new errors.Conflict(`${what} Nothing was changed: read the current state before you retry.`, {
       code,
@@ -41,7 +44,7 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   }
   const [Kind, advice] = KINDS[status] ??
     [errors.InvalidRequest, "Correct the request: a retry would be rejected too."];
-  const doubt = outcomeUnknown ? " An earlier attempt may have been applied." : "";
+  const doubt = outcomeUnknown ? " The write may have been applied." : "";
   return new Kind(`${what} ${advice}${doubt}`, { code, outcomeUnknown });
 }
 

@@ -106,7 +106,9 @@ export class Session {
     check("outputHeap", outputHeap, TEXT);
     checkOptions("Session.append", options);
     if (ROLES.includes(code)) {
-      console.warn(`raftd: append("${code}", …) stores a step. For a message, use appendMessage({ role, content }).`);
+      throw new TypeError(
+        `append("${code}", …) would store a step: for a message, use appendMessage({ role, content })`,
+      );
     }
     const { inputHeap, outputFs, meta, tags, expectedHead, expectedIndex } = options;
     const entry = { code, output_heap: outputHeap, input_heap: inputHeap, output_fs: outputFs, meta, tags };

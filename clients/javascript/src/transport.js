@@ -3,7 +3,7 @@
 import { Misdirected } from "./addresses.js";
 import { check, SECONDS, typeName } from "./arguments.js";
 import { AbortError, SourceChanged, Unavailable, WrongAddress } from "./errors.js";
-import { Exchange, RETRIED } from "./exchange.js";
+import { Exchange, isRetried } from "./exchange.js";
 import { Histories } from "./history.js";
 import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
@@ -58,7 +58,6 @@ import { Answer, copyOf, query } from "./wire.js";
 
 /** @type {Failure} */
 const NOT_STARTED = { outcomeUnknown: false, reason: "" };
-const NOTHING_DONE = [429, 503];
 /** raftd remembers an idempotency key for a minute at least. A later attempt could write twice. */
 const LONGEST_TIMEOUT = 50;
 /** A transfer may break only so often without running out of time, so that it ends. */
@@ -210,9 +209,10 @@ export class Transport {
       });
       blockedSeconds += exchange.blockedSeconds;
       const answer = result instanceof Answer ? result : undefined;
-      const mayHaveWritten = isWrite && exchange.wasSent && request.upload?.wasSentWhole !== false;
+      const mayHaveWritten = isWrite && exchange.wasSent && !exchange.wasRejected &&
+        request.upload?.wasSentWhole !== false;
       if (result instanceof Misdirected) {
-        outcomeUnknown ||= mayHaveWritten && result.mayHaveSucceeded;
+        outcomeUnknown ||= mayHaveWritten && result.reachesRaftd;
         misdirected.set(node, result.message);
         this.#avoid(node, result);
         if (candidates.length > 1) continue;
@@ -220,9 +220,10 @@ export class Transport {
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
       if (answer && request.isFinal?.(answer)) return answer;
-      if (answer && !RETRIED.includes(answer.status)) {
+      if (answer && !isRetried(answer)) {
         node.succeeded();
         if (answer.status < 300 || request.accepts?.(answer)) return answer;
+        outcomeUnknown ||= mayHaveWritten;
         return { outcomeUnknown, reason: "", refusal: refusal(subject, answer, outcomeUnknown) };
       }
       if (!signal?.aborted) node.failed(Number(answer?.headers.get("Retry-After")) || 0);
@@ -230,7 +231,7 @@ export class Transport {
       if (movingSeconds && brokenTransfers++ < MOST_BROKEN_TRANSFERS) deadline.seconds += movingSeconds;
       if (result instanceof Answer) said = `${node.url} responded: ${result.failure.error}`;
       else silence = `${node.url}: ${result.message}`;
-      outcomeUnknown ||= mayHaveWritten && !(answer && NOTHING_DONE.includes(answer.status));
+      outcomeUnknown ||= mayHaveWritten;
     }
     return { outcomeUnknown, reason: said || silence };
   }

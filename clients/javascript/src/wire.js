@@ -91,7 +91,7 @@ function valueMembers(value) {
 
 /**
  * The server takes one test in each comparison, so a value and its revision, as `get` returns them, become two.
- * @param {any} condition @returns {object[]} The value's comparison is the first.
+ * @param {any} condition @returns {object[]}
  */
 export function comparisonsOf(condition) {
   if (!("value" in condition)) return [condition];

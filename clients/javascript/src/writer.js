@@ -11,7 +11,8 @@ import { Deadline, onAbort, sleep } from "./time.js";
 
 /**
  * @typedef {object} WriterOptions
- * @property {number | null} [ttl] The log's TTL: 3600 by default, null for none.
+ * @property {number | null} [ttl] The log's TTL, or null for none. By default, a new log gets 3600, and an existing
+ *   one keeps its own.
  * @property {number} [leaseTtl] Readers learn of the writer's death after about this time: 10 by default.
  * @property {boolean} [takeOver] Continues a log whose writer was lost.
  * @property {boolean} [ifExists] Throws NotFound, which is also a SessionChanged, instead of creating the log.
@@ -235,7 +236,7 @@ const sizeOf = ({ text }) => text.length + '{"data":},'.length;
 export async function runWriter(transport, log, body, options) {
   check("the first argument of writer", body, FUNCTION);
   checkOptions("Session.writer", options);
-  const { ttl = 3600, leaseTtl = 10, takeOver = false, ifExists = false, wait, interval = 0.05, signal } = options;
+  const { ttl, leaseTtl = 10, takeOver = false, ifExists = false, wait, interval = 0.05, signal } = options;
   const lease = await acquire(transport, log.name, { ttl: leaseTtl, wait, releaseOn: signal });
   const failure = new AbortController();
   const binding = new Binding(transport, log, lease, failure.signal);
@@ -245,9 +246,9 @@ export async function runWriter(transport, log, body, options) {
   });
   let writer;
   try {
-    await binding.bind(ttl, takeOver, ifExists).catch((error) => failure.abort(error));
+    const logTtl = await binding.bind(ttl, takeOver, ifExists).catch((error) => failure.abort(error));
     failure.signal.throwIfAborted();
-    writer = new Writer(binding, interval, Math.min(leaseTtl, Number(ttl ?? Infinity)) / 3, failure);
+    writer = new Writer(binding, interval, Math.min(leaseTtl, Number(logTtl ?? Infinity)) / 3, failure);
     const result = await body(writer);
     await writer.close();
     return result;

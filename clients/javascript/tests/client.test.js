@@ -243,63 +243,34 @@ test("a delete of keys warns of the LangGraph threads that remain", async () => 
   }
 });
 
-test("shared options keep working, and each ignored name gets one warning", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
+test("calls can share the options that have the same result in each", async (t) => {
   const lease = await client.lease("shared", { ttl: 600 });
-  t.after(() => lease.release());
-  const shared = { signal: new AbortController().signal, lease, expectedTokens: 7, absent: undefined };
-  for (const log of [client.session("shared/1"), client.session("shared/2")]) {
-    await log.appendMessage("hi", { ...shared, id: "m", dryRun: false });
-    await log.info(shared);
-    await log.renew({ ifExists: true, ttl: 600, if_revision: null });
-    await log.writer((writer) => Promise.all([{ dryRun: true }].map(writer.write, writer)), { lease, leaseTtl: 600 });
-    assert.equal(await log.delete({ lease, ifExists: true }), true);
-  }
-  await lease.release();
-  await (await client.lease("shared", { lease })).release();
-  assert.deepEqual(mock.calls.map((call) => call.arguments[0].split(": ")[1]), [
-    "Session.appendMessage ignores the option expectedTokens",
-    "Session.appendMessage ignores the option dryRun",
-    "Session.info ignores the option expectedTokens",
-    "Session.renew ignores the option ttl",
-    "Session.renew ignores the option if_revision",
-    "Session.writer ignores the option lease",
-    "Client.lease ignores the option lease",
-  ]);
+  t.after(() => lease.release(new Event("abort")));
+  const shared = { signal: new AbortController().signal, lease, absent: undefined };
+  const log = client.session("shared/1");
+  await log.appendMessage("hi", { ...shared, id: "m" });
+  await log.info(shared);
+  await log.renew({ ifExists: true });
+  await assert.rejects(log.renew({ ttl: 600 }), /Session.renew does not take the option ttl: it takes lease/);
+  await assert.rejects(log.writer(() => {}, shared), /Session.writer does not take the option lease/);
+  await log.writer((writer) => Promise.all([{ dryRun: true }].map(writer.write, writer)), { leaseTtl: 600 });
+  assert.equal(await log.delete({ ...shared, ifExists: true }), true);
 });
 
-test("a lock only warns of the conditions that are meant for the writes under it", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  const shared = { dryRun: true, ifRevision: 1 };
-  await (await client.lease("dry", shared)).release(shared);
-  const store = new RaftdSessionStore(client, shared);
-  await (await store.exclusive({ projectKey: "dry", sessionId: "chat" }, shared)).release(shared);
-  assert.equal(
-    mock.calls.filter((call) => /ignores the option (dryRun|ifRevision)/.test(call.arguments[0])).length,
-    10,
-  );
-  await assert.rejects(client.delete("dry", { dryRun: true }), /no dry run/);
-  await assert.rejects(client.purge({ dryRun: true }), /no dry run/);
-});
-
-test("a reply only warns of a program's own member `job`", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  for (const [id, job] of ["nightly", { chat: 1 }].entries()) {
-    const reply = client.session("own job").reply(`r${id}`);
-    await reply.start({ append: [{ data: "Hi" }], job });
-    await reply.run(() => reply.write("Hello"));
-    assert.equal((await reply.read()).status, "complete");
-  }
-  assert.equal(mock.calls.length, 1);
-  assert.match(mock.calls[0].arguments[0], /Reply.start ignores the option job: .* queue.job/);
-});
-
-test("one object can have the revisions of a key and a log", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  const log = client.session("both");
+test("an option that would be ignored changes nothing", async () => {
+  await assert.rejects(client.lease("dry", { dryRun: true }), /no dry run/);
+  assert.equal(await client.holder("dry"), null);
+  assert.throws(() => new RaftdSessionStore(client, { ifRevision: 1 }), /does not take the option ifRevision/);
+  assert.throws(() => new Client("http://127.0.0.1:1", { timeOut: 1 }), /it takes token, authority, timeout/);
+  assert.throws(() => client.feed({ prefix: "ada/" }), /does not take the option prefix: it takes keys/);
+  assert.throws(() => client.session("chat", { ttl: 60 }), /it takes no options/);
+  const log = client.session("own job");
+  await assert.rejects(log.reply("r").start({ append: [{ data: "Hi" }], job: "nightly" }), /TypeError: .*queue.job/);
+  assert.equal(await log.info(), null);
   const both = { expectedRevision: await client.put("both", ""), ifRevision: (await log.write()).revision };
-  await assert.rejects(log.write(both), /different values/);
-  assert.deepEqual([await client.delete("both", both), await log.delete(both), mock.callCount()], [true, true, 2]);
+  for (const call of [() => log.write(both), () => log.delete(both), () => client.delete("both", both)]) {
+    await assert.rejects(call, /different values/);
+  }
 });
 
 test("inherited conditions count, and so does each member of a transaction's condition", async () => {
@@ -320,11 +291,11 @@ test("inherited conditions count, and so does each member of a transaction's con
   assert.equal(await holds({ ...stale, revision, exists: false }), false);
 });
 
-test("a transaction takes as many entries as conditions as the cluster takes comparisons", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
+test("a transaction compares the revision of every entry, or rejects them", async () => {
   await client.transaction([], Array.from({ length: 128 }, (_, index) => ({ put: `many/${index}`, value: "a" })));
   const entries = await take(client.list("many/"), 128);
-  assert.equal((await client.transaction(entries, [{ put: "many/0", value: "b" }])).succeeded, true);
-  assert.equal((await client.transaction(entries, [])).succeeded, false);
-  assert.equal(mock.calls.filter((call) => call.arguments[0].includes("only their values")).length, 1);
+  await assert.rejects(client.transaction(entries.slice(0, 65), []), /RangeError: .* pass \{ key, revision \}/);
+  const revisions = entries.map(({ key, revision }) => ({ key, revision }));
+  assert.equal((await client.transaction(revisions, [{ put: "many/0", value: "a" }])).succeeded, true);
+  assert.equal((await client.transaction(entries.slice(0, 64), [])).succeeded, false);
 });

@@ -172,7 +172,7 @@ test("the feed reports messages, truncation, updates and expiry", async () => {
   ]);
 });
 
-test("a message is stored whole, and an entry that was read can be appended again", async (t) => {
+test("a message is stored whole, and an entry that was read can be appended again", async () => {
   const [log, copy] = [client.session("whole"), client.session("whole/copy")];
   const said = { id: "own", role: "user", content: "hi" };
   await assert.rejects(log.appendMessage(said, { ifExists: true }), { name: "Conflict" });
@@ -182,9 +182,8 @@ test("a message is stored whole, and an entry that was read can be appended agai
   await copy.write({ append: (await log.read()).entries });
   const copied = (await copy.read()).entries.map(({ id, data }) => [id, data]);
   assert.deepEqual(copied, [[undefined, said], ["m", { ...said, data: 1 }]]);
-  const warn = t.mock.method(console, "warn", () => {});
-  await log.append("user", "hi");
-  assert.match(warn.mock.calls[0].arguments[0], /use appendMessage/);
+  await assert.rejects(log.append("user", "hi"), /TypeError: .* use appendMessage/);
+  assert.equal((await log.info()).nextIndex, 2);
 });
 
 test("a mistaken argument or guard writes nothing", async () => {

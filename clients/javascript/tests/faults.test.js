@@ -60,11 +60,12 @@ test("the timeout ends every call, and tells whether a write may have happened",
   });
   const fails = (url, outcomeUnknown, options) =>
     assert.rejects(new Client(url, { timeout: 6, ...options }).put("k", ""), { name: "Unavailable", outcomeUnknown });
-  const busy = await serve((_, response) => response.writeHead(503, { "Retry-After": 10 }).end());
+  const busy = (body) => serve((_, response) => response.writeHead(503, { "Retry-After": 10 }).end(body));
   await Promise.all([
     fails(dripping, true),
     fails(await refusing(504), true),
-    fails(busy, false),
+    fails(await busy('{"error": "there is no leader", "code": "no_leader"}'), false),
+    fails(await busy("a proxy's page"), true),
     fails(urls[0], false, { token: () => new Promise(() => {}) }),
   ]);
 });

@@ -7,13 +7,11 @@ export function verify(base: string, get: Get): Promise<Answer | undefined>;
 /** An address that does not lead to the client API. Its message says what to use instead. */
 export class Misdirected extends Error {
     /** @param {string} message */
-    constructor(message: string, { reachesRaftd, mayHaveSucceeded }?: {
+    constructor(message: string, { reachesRaftd }?: {
         reachesRaftd?: boolean | undefined;
-        mayHaveSucceeded?: boolean | undefined;
     });
     /** True if the address is right, and only this request or its response went astray. */
     reachesRaftd: boolean;
-    mayHaveSucceeded: boolean;
 }
 export type Answer = import("./wire.js").Answer;
 export type Get = (url: string) => Promise<Answer>;

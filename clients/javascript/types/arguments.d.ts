@@ -16,7 +16,7 @@ export function guardOf(options: import("./session.js").Guard & {
     ifExists?: boolean;
 }): import("./wire.js").Integer | "*" | undefined;
 /**
- * Throws a TypeError for options that a call does not support, where a warning would not be enough.
+ * Throws a TypeError with this advice for options that a call does not support.
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options: any, advice: string, ...names: string[]): void;

@@ -1,6 +1,3 @@
-/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
-/** @typedef {import("./transport.js").Request} Request */
-/** @typedef {import("./wire.js").Integer} Integer */
 /** Takes one call at a time, and none after a failure whose outcome is unknown. */
 export class Binding {
     /**
@@ -16,8 +13,11 @@ export class Binding {
     };
     lease: import("./lease.js").Lease;
     subject: string;
-    /** @param {number | null} ttl @param {boolean} takeOver @param {boolean} ifExists */
-    bind(ttl: number | null, takeOver: boolean, ifExists: boolean): Promise<void>;
+    /**
+     * Returns the log's TTL. Without `ttl`, a new log gets the default, and an existing one keeps its own.
+     * @param {number | null | undefined} ttl @param {boolean} takeOver @param {boolean} ifExists
+     */
+    bind(ttl: number | null | undefined, takeOver: boolean, ifExists: boolean): Promise<number | null | undefined>;
     /**
      * Sends no idempotency key, since many writers would fill the cluster's table of them. `If-Match` admits one attempt.
      * @param {EncodedEntry[]} entries

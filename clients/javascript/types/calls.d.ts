@@ -1,7 +1,5 @@
 export namespace LOCK {
     const isWrite: boolean;
-    const changesNoData: boolean;
-    const sharesConditions: boolean;
 }
 export const CALLS: {
     "Client.get": Call;
@@ -20,29 +18,13 @@ export const CALLS: {
          */
         types?: Record<string, import("./arguments.js").Type> | undefined;
         /**
-         * It rejects the conditions that are not in `names`.
+         * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
          */
         isWrite?: boolean | undefined;
         /**
          * It does nothing to an absent target, so it honours `ifExists` without reading it.
          */
         neverCreates?: boolean | undefined;
-        /**
-         * A shared `lease` has nothing to guard.
-         */
-        changesNoData?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
     };
     "Client.watch": Call;
     "Client.feed": Call;
@@ -55,41 +37,7 @@ export const CALLS: {
     "Client.deleteSessions": Call;
     "Client.heaps": Call;
     "Client.taggedHeaps": Call;
-    "Client.purge": {
-        changesNoData: boolean;
-        /**
-         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
-         */
-        names: string[];
-        /**
-         * Those that differ from the option's usual type.
-         */
-        types?: Record<string, import("./arguments.js").Type> | undefined;
-        /**
-         * It rejects the conditions that are not in `names`.
-         */
-        isWrite?: boolean | undefined;
-        /**
-         * It does nothing to an absent target, so it honours `ifExists` without reading it.
-         */
-        neverCreates?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
-         * What to use instead of a rejected condition. By default, its own conditions.
-         */
-        advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
-    };
+    "Client.purge": Call;
     "Session.append": Call;
     "Session.appendMessage": Call;
     "Session.write": Call;
@@ -102,7 +50,7 @@ export const CALLS: {
          */
         names: string[];
         /**
-         * It rejects the conditions that are not in `names`.
+         * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
          */
         isWrite?: boolean | undefined;
         /**
@@ -110,25 +58,9 @@ export const CALLS: {
          */
         neverCreates?: boolean | undefined;
         /**
-         * A shared `lease` has nothing to guard.
-         */
-        changesNoData?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
          * What to use instead of a rejected condition. By default, its own conditions.
          */
         advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
     };
     "Session.appendNew": Call;
     "Session.read": Call;
@@ -141,7 +73,7 @@ export const CALLS: {
          */
         names: string[];
         /**
-         * It rejects the conditions that are not in `names`.
+         * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
          */
         isWrite?: boolean | undefined;
         /**
@@ -149,25 +81,9 @@ export const CALLS: {
          */
         neverCreates?: boolean | undefined;
         /**
-         * A shared `lease` has nothing to guard.
-         */
-        changesNoData?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
          * What to use instead of a rejected condition. By default, its own conditions.
          */
         advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
     };
     "Session.writer": Call;
     "Session.stop": Call;
@@ -179,41 +95,7 @@ export const CALLS: {
     "Session.info": Call;
     "Session.fork": Call;
     "Session.trim": Call;
-    "Session.delete": {
-        prefers: string;
-        /**
-         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
-         */
-        names: string[];
-        /**
-         * Those that differ from the option's usual type.
-         */
-        types?: Record<string, import("./arguments.js").Type> | undefined;
-        /**
-         * It rejects the conditions that are not in `names`.
-         */
-        isWrite?: boolean | undefined;
-        /**
-         * It does nothing to an absent target, so it honours `ifExists` without reading it.
-         */
-        neverCreates?: boolean | undefined;
-        /**
-         * A shared `lease` has nothing to guard.
-         */
-        changesNoData?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
-         * What to use instead of a rejected condition. By default, its own conditions.
-         */
-        advice?: string | undefined;
-    };
+    "Session.delete": Call;
     "Heap.write": Call;
     "Heap.compose": Call;
     "Heap.info": Call;
@@ -233,7 +115,7 @@ export const CALLS: {
          */
         names: string[];
         /**
-         * It rejects the conditions that are not in `names`.
+         * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
          */
         isWrite?: boolean | undefined;
         /**
@@ -241,32 +123,15 @@ export const CALLS: {
          */
         neverCreates?: boolean | undefined;
         /**
-         * A shared `lease` has nothing to guard.
-         */
-        changesNoData?: boolean | undefined;
-        /**
-         * It only warns of conditions, which may be meant for other calls.
-         */
-        sharesConditions?: boolean | undefined;
-        /**
-         * It is part of a write, not an object that calls share, so it rejects `lease` too.
-         */
-        isPart?: boolean | undefined;
-        /**
          * What to use instead of a rejected condition. By default, its own conditions.
          */
         advice?: string | undefined;
-        /**
-         * The name that counts if one object has the revisions of both a log and a key or heap.
-         */
-        prefers?: string | undefined;
     };
     "Reply.run": Call;
     "Queue.add": Call;
     "Queue.job": {
         names: string[];
         isWrite: boolean;
-        isPart: boolean;
     };
     "Queue.work": Call;
     "Queue.stats": Call;
@@ -278,7 +143,6 @@ export const CALLS: {
             prefix: import("./arguments.js").Type;
         };
         isWrite: boolean;
-        sharesConditions: boolean;
     };
     "RaftdSessionStore.exclusive": Call;
     "UserData.conversations": Call;
@@ -296,7 +160,7 @@ export type Call = {
      */
     types?: Record<string, import("./arguments.js").Type> | undefined;
     /**
-     * It rejects the conditions that are not in `names`.
+     * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
      */
     isWrite?: boolean | undefined;
     /**
@@ -304,23 +168,7 @@ export type Call = {
      */
     neverCreates?: boolean | undefined;
     /**
-     * A shared `lease` has nothing to guard.
-     */
-    changesNoData?: boolean | undefined;
-    /**
-     * It only warns of conditions, which may be meant for other calls.
-     */
-    sharesConditions?: boolean | undefined;
-    /**
-     * It is part of a write, not an object that calls share, so it rejects `lease` too.
-     */
-    isPart?: boolean | undefined;
-    /**
      * What to use instead of a rejected condition. By default, its own conditions.
      */
     advice?: string | undefined;
-    /**
-     * The name that counts if one object has the revisions of both a log and a key or heap.
-     */
-    prefers?: string | undefined;
 };

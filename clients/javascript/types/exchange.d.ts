@@ -1,6 +1,8 @@
-/** @typedef {import("./transport.js").Request} Request */
-/** @typedef {{ token?: import("./transport.js").ClientOptions["token"], authority?: string }} Credentials */
-export const RETRIED: number[];
+/**
+ * Whether another attempt may succeed. Gateways have statuses of their own, such as Cloudflare's 520 to 530.
+ * @param {Answer} answer
+ */
+export function isRetried(answer: Answer): boolean;
 export class Exchange {
     /**
      * @param {import("./nodes.js").ClusterNode} node @param {Credentials} credentials
@@ -9,6 +11,8 @@ export class Exchange {
     constructor(node: import("./nodes.js").ClusterNode, credentials: Credentials, slot: import("./pool.js").Slot, signal?: AbortSignal | undefined);
     /** Whether the request may have reached the node. */
     wasSent: boolean;
+    /** Whether raftd has rejected it. */
+    wasRejected: boolean;
     /** The time until the last progress of an upload. */
     movingSeconds: number;
     /** The time that did not count because the event loop was blocked. */

@@ -4,12 +4,10 @@
  */
 export function checkOptions<T>(subject: keyof typeof CALLS, options: T): NonNullable<T>;
 /**
- * Throws for the conditions among the members that a write does not read, and warns of the others.
+ * Throws for a member that the call does not read, unless the call has the same result with it.
  * @param {string} subject @param {any} members @param {Call} call
  */
-export function reportUnread(subject: string, members: any, call: Call): void;
-/** @param {string} message */
-export function warnOnce(message: string): void;
+export function rejectUnread(subject: string, members: any, call: Call): void;
 /**
  * Checks the members of one operation of a transaction, or of a log write's `keys`.
  * @param {import("./client.js").Operation} operation
@@ -18,7 +16,7 @@ export function checkOperation(operation: import("./client.js").Operation): void
 /** @param {import("./client.js").Condition} condition */
 export function checkCondition(condition: import("./client.js").Condition): void;
 /**
- * Reports an object after the arguments of methods that have no options. Writes must be asynchronous.
+ * Rejects an object after the arguments of methods that have no options, except the event that a listener gets.
  * @param {{ name: string, prototype: any }} type @param {string[]} methods @param {Omit<Call, "names">} [traits]
  */
 export function takeNoOptions({ name, prototype }: {

@@ -1,6 +1,6 @@
 /**
  * @param {string} subject @param {{ status: number, failure: any }} answer
- * @param {boolean} outcomeUnknown Whether an earlier attempt may have carried out the write.
+ * @param {boolean} outcomeUnknown Whether the write may have been applied: by an earlier attempt, or behind a proxy.
  */
 export function refusal(subject: string, { status, failure }: {
     status: number;

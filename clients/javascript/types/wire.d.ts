@@ -21,7 +21,7 @@ export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView
 export function copyOf(value: string | ArrayBufferView | ArrayBuffer): Uint8Array;
 /**
  * The server takes one test in each comparison, so a value and its revision, as `get` returns them, become two.
- * @param {any} condition @returns {object[]} The value's comparison is the first.
+ * @param {any} condition @returns {object[]}
  */
 export function comparisonsOf(condition: any): object[];
 /** @param {import("./client.js").Operation} operation */

@@ -51,7 +51,8 @@ export class Writer {
 }
 export type WriterOptions = {
     /**
-     * The log's TTL: 3600 by default, null for none.
+     * The log's TTL, or null for none. By default, a new log gets 3600, and an existing
+     * one keeps its own.
      */
     ttl?: number | null | undefined;
     /**

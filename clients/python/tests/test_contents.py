@@ -81,10 +81,10 @@ def test_paths_open_files_and_pipes(client: Client, tmp_path: Path) -> None:
     reading, writing = os.pipe()
     os.write(writing, b"piped")
     os.close(writing)
-    with path.open("rb") as file, open(reading, "rb") as pipe, pytest.warns(UserWarning, match="Path"):
+    with path.open("rb") as file, open(reading, "rb") as pipe:
         file.read(3)
-        found = [heap.write(source) and heap.read() for source in (path, str(path), file, pipe)]
-    assert found == [b"on disk", b"on disk", b"disk", b"piped"]
+        found = [heap.write(source) and heap.read() for source in (path, file, pipe)]
+    assert found == [b"on disk", b"disk", b"piped"]
     with pytest.raises(TypeError, match="'rb'"):
         heap.write(StringIO())  # type: ignore[arg-type]
 

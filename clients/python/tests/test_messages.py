@@ -167,10 +167,10 @@ def test_a_message_is_one_entry(session: Session) -> None:
     ]
 
 
-def test_a_step_that_looks_like_a_message_warns(session: Session) -> None:
-    with pytest.warns(UserWarning, match="use append_message"):
+def test_a_step_that_looks_like_a_message_is_rejected(session: Session) -> None:
+    with pytest.raises(TypeError, match="use append_message"):
         session.append("user", "hi")
-    assert [(entry.code, entry.output_heap) for entry in session.entries()] == [("user", "hi")]
+    assert session.info() is None
 
 
 @pytest.mark.parametrize("method", ["append", "append_message", "append_new"])

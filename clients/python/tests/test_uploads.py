@@ -270,8 +270,20 @@ def test_a_caller_can_retry_with_the_same_file(heap: Heap) -> None:
         heap.write(file, expected_revision=0)
     heap.write(file)
     assert heap.read() == CONTENT[3:]
-    with pytest.warns(UserWarning, match="at its end"):
+    with pytest.raises(ValueError, match="at its end"):
         heap.write(file)
+    assert heap.read() == CONTENT[3:]
+    file.seek(0)
+    assert heap.write(file).size == len(CONTENT)
+
+
+@pytest.mark.parametrize("make", [Stream, lambda content: iter([content]), lambda content: (yield content)])
+def test_a_stream_that_was_read_does_not_empty_the_heap(heap: Heap, make: Callable[[bytes], Any]) -> None:
+    heap.write(source := make(CONTENT))
+    with pytest.raises(ValueError, match="at its end"):
+        heap.write(source)
+    assert heap.read() == CONTENT
+    assert heap.write(BytesIO()).size == heap.write(piece for piece in [b""]).size == 0
 
 
 @pytest.mark.parametrize("make", [Stream, lambda content: iter([content])])
@@ -340,11 +352,12 @@ def test_queued_uploads_keep_no_file_open(node: Node, tmp_path: Path) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
 
-def test_text_is_a_path_with_a_warning(heap: Heap, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_str_is_neither_a_path_nor_a_text(heap: Heap, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
     heap.save("~/notes")
-    with pytest.warns(UserWarning, match=r"Path\(name\).*bytes") as caught:
-        assert heap.write("~/notes").size == len((tmp_path / "notes").read_bytes())
-    assert caught[0].filename == __file__
-    with pytest.warns(UserWarning), pytest.raises(FileNotFoundError, match=r"text\.encode\(\)"):
-        heap.write('{"not": "a file"}')
+    before = heap.info()
+    for text in ("~/notes", '{"not": "a file"}', ""):
+        with pytest.raises(TypeError, match=r"Path\(name\).*text\.encode\(\)"):
+            heap.write(text)  # type: ignore[arg-type]
+    assert heap.info() == before
+    assert heap.write(Path("~/notes")).size == len((tmp_path / "notes").read_bytes())

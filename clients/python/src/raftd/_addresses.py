@@ -70,6 +70,10 @@ def problem_with(node: Node, request: Request, answer: Answer) -> str | None:
     return None
 
 
+def leads_to_raftd(node: Node) -> bool:
+    return node.identity is Identity.RAFTD and _wrong_path(node.url) is None
+
+
 def is_unknown_route(answer: Answer) -> bool:
     """Every release gives this the code of a missing key, `not_found`."""
     return answer.status == 404 and answer.error["error"].startswith("there is nothing at this path")

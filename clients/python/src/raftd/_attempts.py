@@ -22,7 +22,7 @@ LONGEST_TIMEOUT = 50.0
 RETRIED = {408, 429, 500, 502, 503, 504}
 """Another node, or the same one later, may answer otherwise."""
 NOTHING_DONE = {429, 503}
-"""Of these, the ones that say for certain that nothing was changed."""
+"""Of these, the ones with which raftd says that nothing was changed. A proxy's page proves nothing."""
 MOST_BROKEN_TRANSFERS = 5
 """A call gets back the time in which its bytes moved only so often, so that it ends."""
 LOOKUP_SECONDS = 2.0
@@ -63,6 +63,8 @@ class _Misdirected:
     """The response did not come from raftd's client port."""
 
     problem: str
+    may_have_arrived: bool = False
+    """True if a proxy may have forwarded the request."""
 
 
 Reply = Answer | Failure | None
@@ -99,6 +101,7 @@ def attempts(
         reply = yield from _exchange(step, call, deadline, clock)
         if isinstance(reply, _Misdirected):
             nodes.failed(node, clock())
+            is_unknown |= request.is_write and reply.may_have_arrived
             reason = wrong[node.url] = f"{node.url} is a wrong address: {reply.problem}."
             if len(wrong) == nodes.address_count:
                 raise WrongAddress(f"{request.subject}: {' '.join(wrong.values())}", outcome_unknown=is_unknown)
@@ -113,7 +116,7 @@ def attempts(
             deadline += reply.moving_seconds
         if isinstance(reply, Answer):
             reason = said = f"{node.url} responded: {reply.error['error']}"
-            is_unknown |= request.is_write and reply.status not in NOTHING_DONE
+            is_unknown |= request.is_write and not (reply.status in NOTHING_DONE and reply.error["code"])
         elif reply is not None:
             # An attempt that the end of the call has cut short tells less than the one before it.
             if not reason or clock() < deadline + pauses.seconds:
@@ -153,7 +156,9 @@ def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], fl
         if setback := (yield from _probe(step, was_sent=True)):
             return replace(setback, moving_seconds=reply.moving_seconds) if isinstance(setback, Failure) else setback
     problem = addresses.problem_with(node, request, reply)
-    return reply if problem is None else _Misdirected(problem)
+    if problem is None:
+        return reply
+    return _Misdirected(problem, may_have_arrived=addresses.leads_to_raftd(node) and not reply.error["code"])
 
 
 def _probe(step: Send, was_sent: bool) -> Attempts[Failure | _Misdirected | None]:
@@ -178,13 +183,15 @@ def _report(node: Node, problem: str) -> None:
 
 
 def _is_final(call: Call[T], answer: Answer) -> bool:
-    return answer.status not in RETRIED or call.accepts(answer)
+    """Gateways have statuses of their own, such as Cloudflare's 520 to 530."""
+    is_retried = answer.status in RETRIED or (answer.status > max(RETRIED) and not answer.error["code"])
+    return not is_retried or call.accepts(answer)
 
 
 def _result(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
     is_missing = answer.status == 404 and answer.error["code"] == "not_found" and not addresses.is_unknown_route(answer)
     if not (answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer)):
-        raise refusal(call.request, answer, is_unknown)
+        raise refusal(call.request, answer, is_unknown or (call.request.is_write and not answer.error["code"]))
     try:
         return call.read(answer)
     except (ValueError, LookupError, TypeError) as error:

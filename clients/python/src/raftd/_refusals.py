@@ -35,7 +35,7 @@ OTHERS = (InvalidRequest, "Correct the request: a retry would be rejected too.")
 
 
 def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
-    """`is_unknown` tells that an earlier attempt may have carried out the write."""
+    """`is_unknown` tells that the write may have been applied: by an earlier attempt, or behind a proxy's page."""
     what = f"{request.subject}: {answer.error['error']}"
     if answer.error["code"] == "lease_held":
         return LeaseHeld(f"{what}. Wait until it is released or expires.", owner=answer.error["owner"])
@@ -48,14 +48,16 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
     if answer.error["code"] in CODES:
         kind, advice = CODES[answer.error["code"]]
         return kind(f"{what}. {advice}")
+    if answer.status in (409, 412) and is_unknown and not answer.error["code"]:
+        return Conflict(f"{what}. The write may have been applied: read before you retry.", outcome_unknown=True)
     if answer.status in (409, 412) and answer.error["code"] != "too_many_keys":
         # The outcome of the write itself, whichever attempt it was.
         return Conflict(f"{what}. Nothing was changed: read the current state before you retry.")
-    if answer.status == 410:
+    if answer.status == 410 and answer.error["code"]:
         return Compacted(what, revision=answer.error.get("revision", 0))
     kind, advice = KINDS.get(answer.status, OTHERS)
     if is_unknown:
-        advice += " An earlier attempt may have been applied."
+        advice += " The write may have been applied."
     error = kind(f"{what}. {advice}", outcome_unknown=is_unknown)
     if isinstance(error, InvalidRequest):
         error.code = answer.error["code"]

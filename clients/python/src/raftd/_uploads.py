@@ -3,7 +3,6 @@
 import os
 import stat
 import threading
-import warnings
 from collections.abc import AsyncIterable, Iterable, Iterator, Mapping, MutableMapping, Set
 from contextlib import ExitStack, suppress
 from http.client import HTTPResponse
@@ -16,10 +15,9 @@ from weakref import WeakValueDictionary
 from ._files import PIECE_SIZE, Source
 from ._saved import expanded
 
-Writable = bytes | bytearray | memoryview | str | os.PathLike[str] | IO[bytes] | Iterable[bytes] | AsyncIterable[bytes]
+Writable = bytes | bytearray | memoryview | os.PathLike[str] | IO[bytes] | Iterable[bytes] | AsyncIterable[bytes]
 
 _ACCEPTED = "source must be bytes, a Path, a file opened with 'rb', or an iterable of bytes"
-_STR_IS_PATH = "heap.write() takes a str as the name of a file: pass Path(name) for a file, or text.encode() for bytes"
 
 
 class Upload:
@@ -36,16 +34,17 @@ class Upload:
         self._path: str | None = None
         self._is_consumed = False
         """Whether reading moves `source` on, so that nobody else may read it."""
+        self._is_live_generator = bool(getattr(source, "gi_frame", None) or getattr(source, "ag_frame", None))
         self._was_read = False
         self._is_over = False
-        if isinstance(source, str | os.PathLike):
-            if isinstance(source, str):
-                warnings.warn(_STR_IS_PATH, stacklevel=3)
+        if isinstance(source, os.PathLike):
             self._path = expanded(source)
         else:
             self._classify(source)
 
     def _classify(self, source: Any) -> None:
+        if isinstance(source, str):
+            raise TypeError("source must not be a str: pass Path(name) for a file, or text.encode() for a text")
         if isinstance(source, TextIOBase | Mapping | Set):
             raise TypeError(f"{_ACCEPTED}, not {type(source).__name__}")
         if not hasattr(source, "seekable"):
@@ -108,19 +107,16 @@ class Upload:
             self._copy = self._opened.enter_context(SpooledTemporaryFile(PIECE_SIZE))  # noqa: SIM115
         self._copy.write(bytes(piece))
 
-    def warn_if_exhausted(self, prepared: Source) -> None:
-        """A file that was not rewound, or a stream that was read before, looks like an empty source."""
-        if self._is_consumed and len(prepared) == 0 and (self._file is None or self._file.start > 0):
-            message = "the source of heap.write() is at its end, so the heap will be empty: rewind it, or pass b''"
-            warnings.warn(message, stacklevel=3)
+    def check_not_exhausted(self, prepared: Source) -> None:
+        """Raises ValueError for an empty source that may have been read before. Only a file that can seek, and a
+        generator, can show that they were not."""
+        is_fresh = self._file.start == 0 if self._file else self._is_live_generator
+        if self._is_consumed and len(prepared) == 0 and not is_fresh:
+            self._was_read = False
+            raise ValueError(f"{self._subject}: the source is at its end. Rewind it, or pass b'' for an empty heap.")
 
     def _open(self, path: str) -> IO[bytes]:
-        try:
-            return self._opened.enter_context(open(path, "rb", buffering=0))  # noqa: SIM115
-        except OSError as error:
-            if isinstance(self.source, str):
-                error.strerror = f"{error.strerror} ({_STR_IS_PATH})"
-            raise
+        return self._opened.enter_context(open(path, "rb", buffering=0))  # noqa: SIM115
 
     def _check_wanted(self) -> None:
         """The thread of a cancelled call must stop reading."""

@@ -49,7 +49,6 @@ function* declaredMethods() {
 }
 
 export class Caller {
-  warnings = [];
   #parameters = new Map(declaredMethods());
   #requests = 0;
   #cleanups = [];
@@ -66,7 +65,6 @@ export class Caller {
   constructor(client, leases) {
     this.#client = client;
     this.#leases = leases;
-    process.emitWarning = (message) => this.warnings.push(message);
     Transport.prototype.call = new Proxy(Transport.prototype.call, {
       apply: (call, transport, given) => {
         this.#requests++;

@@ -104,7 +104,3 @@ class JavaScriptCaller:
 
     def call(self, options: dict[str, Any]) -> str:
         return str(self.run("return await caller.call(options)", options=options))
-
-    def warnings(self) -> list[str]:
-        """Those since it was last called."""
-        return list(self.run("return caller.warnings.splice(0)"))

@@ -16,10 +16,8 @@ from .data import HELD, RELEASED, Data, known_conditions
 
 INVISIBLE = {"Client.purge", "Session.renew", "Writer.flush", "Writer.write", "Reply.write"}
 """A snapshot does not show these writes, or only later."""
-UNFENCED = {"purge", "lease", "exclusive", "release"}
-"""They change no data, and only warn of a `lease` in shared options."""
-LOCKS = UNFENCED - {"purge"}
-"""In JavaScript, they warn of every condition, which may be meant for the writes under the lock."""
+LOCKS = {"purge", "lease", "exclusive", "release"}
+"""They change no data."""
 NODE_JS = pytest.mark.debian("nodejs")
 
 
@@ -74,14 +72,11 @@ class Trial:
 def violations(trial: Trial, names: dict[str, str]) -> Iterator[tuple[str, str]]:
     """`names` maps each spelling to its condition. Yields a spelling and what is wrong with it."""
     outcomes = {}
-    is_lock = isinstance(trial.caller, JavaScriptCaller) and trial.method.split(".")[1] in LOCKS
     for name, condition in names.items():
         assert condition in trial.values, f"the reference names {condition}: add it to data.py"
         outcomes[name], wrote = trial.call({name: trial.values[condition][0]})
         if (outcomes[name], wrote) not in [("done", True), ("rejected", False)]:
             yield name, f"true, but the outcome is {outcomes[name]}, and wrote is {wrote}"
-        if is_lock or (name == "lease" and trial.method.split(".")[1] in UNFENCED):
-            continue
         for value in trial.values[condition][1:]:
             outcome, wrote = trial.call({name: value})
             if wrote or outcome == "done":
@@ -91,7 +86,7 @@ def violations(trial: Trial, names: dict[str, str]) -> Iterator[tuple[str, str]]
     absent = Trial(trial.caller, trial.observer, trial.method, exists=False)
     for name in trial.caller.spellings("if_exists"):
         # An object such as a writer has created its target.
-        if not (is_lock or absent.before) and absent.call({name: True})[1]:
+        if not absent.before and absent.call({name: True})[1]:
             yield name, "is ignored"
 
 
@@ -123,17 +118,15 @@ def test_every_write(caller: Caller, observer: Client) -> None:
 @pytest.mark.parametrize("caller", ["blocking", "javascript"], indirect=True)
 def test_some_writes(caller: Caller, observer: Client, random: Random) -> None:
     # The others may hold a lease with the default TTL, which a busy machine could lose.
-    methods = [method for method in caller.methods() if method.split(".")[1] not in {*UNFENCED, "writer", "run"}]
+    methods = [method for method in caller.methods() if method.split(".")[1] not in {*LOCKS, "writer", "run"}]
     check(caller, observer, ["Client.put", *random.sample(methods, 3)])
 
 
 @NODE_JS
 @pytest.mark.parametrize("caller", ["javascript"], indirect=True)
-def test_every_method_warns_once_of_an_unknown_option(caller: JavaScriptCaller, observer: Client) -> None:
-    counts = {}
-    for number, method in enumerate(caller.methods()):
-        for _ in range(2):
-            caller.prepare(method, Data(observer))
-            assert caller.call({f"own{number}": 1}) == "done", method
-        counts[method] = len(caller.warnings())
-    assert {method: count for method, count in counts.items() if count != 1} == {}
+def test_every_method_rejects_an_unknown_option(caller: JavaScriptCaller, observer: Client, random: Random) -> None:
+    outcomes = {}
+    for method in caller.methods():
+        caller.prepare(method, Data(observer))
+        outcomes[method] = caller.call({f"own{random.randrange(1000)}": random.choice([1, "text", False, None])})
+    assert {method: outcome for method, outcome in outcomes.items() if outcome != "rejected"} == {}

@@ -45,11 +45,10 @@ class AsyncHeap:
         idempotency_key: str | None = None,
     ) -> Contents:
         """Stores bytes, the file at a Path, the rest of an open file, or an iterable of bytes (with AsyncClient, also
-        an async one). A `str` is treated as a path, with a warning. A file is streamed, and read again after a
-        failover.
+        an async one). A file is streamed, and read again after a failover.
 
-        Raises SourceChanged if the file changes during the upload, and Conflict unless the contents are at
-        `expected_revision` (0: there must be none)."""
+        Raises ValueError for a stream or iterator that is at its end, SourceChanged if the file changes during the
+        upload, and Conflict unless the contents are at `expected_revision` (0: there must be none)."""
         check(
             content_type=content_type, expected_revision=expected_revision, lease=lease, idempotency_key=idempotency_key
         )
@@ -61,7 +60,7 @@ class AsyncHeap:
             place = nullcontext() if size is None else self._transport.admitted(contents.upload_lane(size))
             async with place as spent:
                 body = await run_blocking(upload.prepare)
-                upload.warn_if_exhausted(body)
+                upload.check_not_exhausted(body)
                 call = contents.write(self.name, body, content_type, expected_revision)
                 if spent is None:
                     return await self._transport.call(call, lease, idempotency_key)

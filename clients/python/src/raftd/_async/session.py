@@ -1,6 +1,5 @@
 """One session log."""
 
-import warnings
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from math import inf
@@ -108,7 +107,7 @@ class AsyncSession:
             raise TypeError("a step takes neither ttl nor if_exists: guard it with expected_index or expected_head")
         if code in ROLES:
             advice = f'for a message, use append_message({{"role": "{code}", "content": ...}})'
-            warnings.warn(f'append("{code}", ...) stores a step with the code `{code}`: {advice}', stacklevel=2)
+            raise TypeError(f'append("{code}", ...) would store a step with the code `{code}`: {advice}')
         check(code=code, output_heap=output_heap, input_heap=input_heap, output_fs=output_fs, meta=meta)
         check(expected_head=None if expected_head is UNSET else expected_head, expected_index=expected_index)
         call = sessions.append(
@@ -287,7 +286,7 @@ class AsyncSession:
     def writer(
         self,
         *,
-        ttl: float | None = 3600.0,
+        ttl: float | None | Unset = UNSET,
         lease_ttl: float = 10.0,
         take_over: bool = False,
         if_exists: bool = False,
@@ -295,14 +294,14 @@ class AsyncSession:
         wait: float = 0.0,
     ) -> AbstractAsyncContextManager[AsyncWriter]:
         """Streams into the log during a `with` block, and closes it at the end. An exception leaves it open, and
-        followers get WriterLost. Sets the log's `ttl`. A log that does not exist is created, or with `if_exists` raises
-        SessionChanged. Needs disk format 8.
+        followers get WriterLost. A log that does not exist is created, or with `if_exists` raises SessionChanged.
+        Without `ttl`, a new log gets a TTL of one hour, and an existing one keeps its own. Needs disk format 8.
 
         Holds the lease with the log's name, as `client.lease(name, ttl=lease_ttl, wait=wait)` does. A lost writer's log
         raises LogHasWriter unless you pass `take_over`. Batches start `interval` seconds apart, unless they are full
         or flushed; the first entry after a pause is sent immediately."""
-        check(session_ttl=ttl, writer_lease_ttl=lease_ttl, take_over=take_over, interval=interval, wait=wait)
-        check(if_exists=if_exists)
+        check(session_ttl=None if ttl is UNSET else ttl, writer_lease_ttl=lease_ttl, take_over=take_over)
+        check(if_exists=if_exists, interval=interval, wait=wait)
         if not 0 <= interval < inf:
             raise ValueError(f"interval must be finite and 0 or more, not {interval}")
         terms = Terms(self.name, this_process(), lease_ttl, "", wait)

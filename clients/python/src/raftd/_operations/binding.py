@@ -14,9 +14,11 @@ from .._following import stopped
 from .._lease import Claim, Lease
 from .._messages import Call
 from .._session_writes import Write, WriteResult
-from .._sessions import SessionInfo
+from .._sessions import UNSET, SessionInfo, Unset
 from .._stages import is_too_large
 from .steps import Retries, Steps, answer_to, fenced
+
+DEFAULT_TTL_SECONDS = 3600.0
 
 
 class Binding:
@@ -29,15 +31,19 @@ class Binding:
         self.revision = 0
         self._epoch = 0
 
-    def bind(self, ttl: float | None, take_over: bool, if_exists: bool) -> Steps[None]:
-        body = Write(ttl=ttl, as_writer=True).body
+    def bind(self, ttl: float | None | Unset, take_over: bool, if_exists: bool) -> Steps[float | None]:
+        """Returns the log's TTL. Without `ttl`, a new log gets the default, and an existing one keeps its own."""
         retries = Retries(self._cluster, self.subject)
-        revision = (yield from self._bindable_revision(take_over, if_exists)) if if_exists else 0
-        while not (yield from self._attempt(writes.write(self._name, body, revision), self.lease)):
+        info = (yield from self._bindable(take_over, if_exists)) if if_exists else None
+        while True:
+            given = DEFAULT_TTL_SECONDS if ttl is UNSET and info is None else ttl
+            call = writes.write(self._name, Write(ttl=given, as_writer=True).body, (info and info.revision) or 0)
+            if (yield from self._attempt(call, self.lease)):
+                return (info.ttl if info else None) if given is UNSET else given
             yield retries.pause()
-            revision = yield from self._bindable_revision(take_over, if_exists)
+            info = yield from self._bindable(take_over, if_exists)
 
-    def _bindable_revision(self, take_over: bool, if_exists: bool) -> Steps[int]:
+    def _bindable(self, take_over: bool, if_exists: bool) -> Steps[SessionInfo | None]:
         info = yield from self._info()
         if info is None and if_exists:
             raise writes.changed(self.subject, None)
@@ -46,7 +52,7 @@ class Binding:
                 f"{self.subject}: another writer left the log unfinished. Nothing was changed: pass take_over=True "
                 "to continue or truncate it."
             )
-        return (info and info.revision) or 0
+        return info
 
     def append(self, entries: list[bytes]) -> Steps[None]:
         """The cluster's --max-append-size is unknown, so a batch that exceeds it is halved."""

@@ -14,6 +14,7 @@ from .._lease import Lease
 from .._leases import Terms
 from .._operations.binding import Binding
 from .._session_writes import Write, closure, encoded, message_of
+from .._sessions import Unset
 from .cancellation import shielded
 from .holding import holding
 from .tasks import Interrupter, Monitor, let_others_run, running
@@ -56,7 +57,7 @@ class Writer:
 
     def check(self) -> None:
         """Raises the writer's error, if it has one, without a request. An idle writer renews the log, and so detects a
-        stop, after each third of `lease_ttl` or of a shorter `ttl`."""
+        stop, after each third of `lease_ttl` or of the log's TTL, whichever is shorter."""
         if self._failure is not None:
             raise self._failure
         self.lease.check()
@@ -198,13 +199,18 @@ class Writer:
 
 @contextmanager
 def writing(
-    transport: Transport, terms: Terms, ttl: float | None, take_over: bool, if_exists: bool, interval: float
+    transport: Transport,
+    terms: Terms,
+    ttl: float | None | Unset,
+    take_over: bool,
+    if_exists: bool,
+    interval: float,
 ) -> Iterator[Writer]:
     """The log has the name of the lease. Releasing the lease fences a batch that is still in flight."""
     with holding(transport, terms, None) as lease:
         binding = Binding(transport.cluster, terms.lease, lease)
-        transport.run(binding.bind(ttl, take_over, if_exists))
-        writer = Writer(transport, binding, interval, min(terms.ttl, ttl or inf) / 3)
+        log_ttl = transport.run(binding.bind(ttl, take_over, if_exists))
+        writer = Writer(transport, binding, interval, min(terms.ttl, log_ttl or inf) / 3)
         with running(writer._send_all, binding.subject):
             try:
                 yield writer
