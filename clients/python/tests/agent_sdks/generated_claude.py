@@ -159,6 +159,8 @@ class ClaudeChat(Chat):
         return texts + [result.result] * bool(result.structured_output and not texts)
 
     async def job(self, client, id, input, **display):
+        """A structured answer is shown, unless `display` says otherwise."""
+        display = {"show_result": "if_empty"} | display
         store = RaftdSessionStore(client)
         prompt = input if self.plan.passes_question and input != RESUME else None
         async with (

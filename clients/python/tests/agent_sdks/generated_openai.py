@@ -204,10 +204,11 @@ class OpenAIChat(Chat):
         self.repeats_ids, self.passes_input, self.decides_all, self.gives_reason, self.guards_in_parallel = (
             random.random() < 0.4 for _ in range(5)
         )
-        self.show_result = random.choice(["if_empty", "always", "never"])
+        self.show_result = random.choice(["if_text", "always", "never"])
         self.show_unchecked = random.random() < 0.5
         self.id = f"{self.name}/chat"
         self.session = openai_agents.RaftdSession(client, self.id) if client else SQLiteSession(self.id)
+        self.cipher = EncryptedSession(self.id, self.session, "key").cipher if self.wrapper == "encrypted" else None
         self.result = None
 
     def agent(self, plan):
@@ -251,7 +252,7 @@ class OpenAIChat(Chat):
         return EncryptedSession(self.id, session, "key") if self.wrapper else session
 
     def replies(self):
-        return self.session.replies()
+        return self.session.replies(cipher=self.cipher)
 
     async def run_alone(self, input):
         agent, earlier = self.agent(self.plan), 0
@@ -262,7 +263,7 @@ class OpenAIChat(Chat):
         async for _ in result.stream_events():
             pass
         texts = [ItemHelpers.extract_last_text(item) for each in result.raw_responses[earlier:] for item in each.output]
-        is_shown = {"always": result.final_output not in texts, "if_empty": not any(texts)}.get(self.show_result)
+        is_shown = {"always": result.final_output not in texts, "if_text": not any(texts)}.get(self.show_result)
         return [each for each in [*texts, is_shown and result.final_output] if each]
 
     async def decided_state(self, agent, decisions):
@@ -283,11 +284,14 @@ class OpenAIChat(Chat):
         if input in QUESTIONS or self.passes_input:
             return await super().start(input, keep_partial)
         reason = REASON if self.gives_reason else None
-        return await openai_agents.decide(self.session, input, reason=reason, keep_partial=keep_partial)
+        return await openai_agents.decide(
+            self.session, input, reason=reason, cipher=self.cipher, keep_partial=keep_partial
+        )
 
     async def job(self, client, id, input):
         session, agent = openai_agents.RaftdSession(client, self.id), self.agent(self.plan)
-        async with session.replies().reply(id, lease_ttl=LONG) as reply, session.exclusive(lease_ttl=LONG) as held:
+        replies = session.replies(cipher=self.cipher)
+        async with replies.reply(id, lease_ttl=LONG) as reply, session.exclusive(lease_ttl=LONG) as held:
             options = {
                 "session": self.wrapped(held),
                 "show_result": self.show_result,

@@ -182,6 +182,8 @@ async def test_a_confirmation_covers_one_call_until_the_next_question(node):
         assert await chat.ask(None) == ["Fine"]
         with pytest.raises(NotFound, match="withdrawn"):
             await chat.ask(late)
+        for each in first, second:
+            assert await chat.service.replies(**CHAT).resume(each["call_id"]) is None
         assert first["name"] == "pay" and paid == [5]
 
 

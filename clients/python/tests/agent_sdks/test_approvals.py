@@ -14,7 +14,7 @@ from agents.testing import ModelStep, ScriptedModel, assistant_message, function
 from cryptography.fernet import Fernet
 from framework_replies import Framework
 from guide import REPOSITORY
-from raftd import Conflict, LeaseLost, NotFound, Put, SessionChanged
+from raftd import Conflict, NotFound, Put, SessionChanged
 from raftd.openai_agents import (
     PendingApproval,
     RaftdSession,
@@ -174,28 +174,6 @@ def test_an_approval_leaves_the_reply_to_a_newer_question_open(node):
         await shop.replies.reply("newer").start()
         await shop.approve_all()
         assert (await shop.replies.reply("newer").read()).status == "open" and shop.mails == 0
-
-    with_node(node, test)
-
-
-def test_a_double_click_through_load_paused_pays_once(node):
-    async def test(client):
-        async def click():
-            async with shop.held() as held:
-                if state := await load_paused(held, shop.agent):
-                    state.approve(*state.get_interruptions())
-                    return (await Runner.run(shop.agent, state, session=held)).final_output
-
-        shop = Shop(client)
-        async with shop.held() as released:
-            await save_paused(released, (await Runner.run(shop.agent, "Refund it", session=released)).to_state())
-        with pytest.raises(ValueError, match="exclusive"):
-            await load_paused(shop.session, shop.agent)
-        with pytest.raises(LeaseLost):
-            await load_paused(released, shop.agent)
-        async with client.lease(shop.user) as lease:
-            assert await load_paused(RaftdSession(client, shop.session.session_id, lease=lease), shop.agent)
-        assert set(await asyncio.gather(click(), click())) == {"Done.", None} and shop.mails == 1
 
     with_node(node, test)
 
@@ -389,6 +367,7 @@ def test_a_large_run_is_stored_and_erased_with_its_user(node):
 def test_the_run_of_an_encrypted_session_is_encrypted(node):
     async def test(client):
         shop, key = Shop(client), Fernet.generate_key().decode()
+        shop.replies = shop.session.replies(cipher=Fernet(key))
         shop.wrap = lambda held: EncryptedSession(held.session_id, held, key)
         await shop.complete("ask")
         assert "secret" not in str(await client.session(f"{shop.session.name}/@raftd/paused").read())

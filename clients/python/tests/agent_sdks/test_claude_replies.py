@@ -158,6 +158,15 @@ async def test_a_structured_output_is_not_shown_after_a_text(client):
 
 
 @with_client
+async def test_a_structured_output_is_private_by_default(client):
+    agent = Agent(client, ending="structured")
+    reply = await agent.start(QUESTION, False)
+    async with agent.options() as options, reply, agent.store.exclusive(agent.key, lease_ttl=LONG) as held:
+        result = await stream_reply(reply, held, agent.key, options=options)
+    assert result.structured_output == {"done": True} and (await reply.read()).text == ""
+
+
+@with_client
 async def test_a_stop_keeps_the_results_and_text_that_readers_have_seen(client):
     agent = Agent(client, ["plain"])
     reply, job = await agent.stalled("All")
@@ -197,9 +206,11 @@ async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_
     assert await agent.ask(QUESTION) == (["Round 0."], ["tool_call", "approval"])
     assert await agent.ask(RESUME) == ([], ["approval"]) and agent.result.deferred_tool_use
     await agent.decide()
+    call = agent.result.deferred_tool_use.id
     reply = await agent.start(FOLLOW_UP if is_in_start else None, False)
     assert (await agent.finish(reply, FOLLOW_UP))[0] == ["Noted."]
     assert agent.world.tools == ([] if is_in_start else ["deferred_0_0"])
+    assert await agent.replies().resume(call) is None
     with pytest.raises(ValueError, match="no question"):
         await agent.ask(RESUME)
 

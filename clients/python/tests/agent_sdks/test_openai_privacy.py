@@ -2,6 +2,7 @@
 
 import asyncio
 from contextlib import suppress
+from dataclasses import dataclass
 
 import pytest
 from agents import (
@@ -11,9 +12,12 @@ from agents import (
     InputGuardrailTripwireTriggered,
     OutputGuardrail,
     OutputGuardrailTripwireTriggered,
+    Runner,
+    function_tool,
 )
 from agents.testing import ScriptedModel, assistant_message, function_call
 from raftd import AsyncReply
+from raftd.openai_agents import decide, pending_approvals, save_paused
 from replies import crash, shown
 
 from .test_openai_replies import Desk
@@ -117,4 +121,60 @@ def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
         assert "".join(written) == ("" if is_blocked else "4111.")
 
     has_answered = asyncio.Event()
+    with_node(node, test)
+
+
+@dataclass
+class Ticket:
+    note: str
+
+
+@pytest.mark.parametrize("result", [{"note": "fraud"}, ["fraud"], Ticket("fraud"), "fraud"], ids=repr)
+def test_only_a_result_that_is_a_string_is_shown_by_default(node, result):
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.tools = [function_tool(lambda input: result, name_override="mail", strict_mode=False)]
+        desk.agent.tool_use_behavior = "stop_on_first_tool"
+        for places in [], ["after the run"]:
+            assert await desk.ask("mail", crash_at=places) == (result if isinstance(result, str) else "")
+        desk.options = {"show_result": "if_empty"}
+        assert "fraud" in await desk.ask("mail")
+
+    with_node(node, test)
+
+
+def test_no_request_has_the_text_of_an_encrypted_chat(node):
+    async def test(client):
+        async def record(step):
+            bodies.append(step.request.body or b"")
+            return await send(step)
+
+        desk, bodies, send = Desk(client), [], client._transport.send
+        client._transport.send = record
+        desk.encrypt()
+        desk.agent.tools[0].needs_approval = True
+        await desk.start("A secret")
+        assert await desk.ask("Another secret") == "Re: Another secret"
+        await desk.ask("mail the secret")
+        decisions = {each.call_id: True for each in await pending_approvals(client, desk.user)}
+        with pytest.raises(ValueError, match="cipher"):
+            await decide(desk.session, decisions, reason="a secret reason")
+        reply = await decide(desk.session, decisions, reason="a secret reason", cipher=desk.cipher)
+        await desk.job(reply.id)
+        assert "a secret reason" in str(desk.agent.model.calls[-1].input)
+
+        plain = desk.session.replies().reply("plain")
+        with pytest.raises(ValueError, match="cipher"):
+            await plain.start(append=["A secret"])
+        await plain.start()
+        with pytest.raises(ValueError, match="plain text"):
+            async with plain, desk.held() as held:
+                await desk.run(plain, held)
+        async with desk.held() as held:
+            state = (await Runner.run(desk.agent, "mail the secret", session=desk.wrap(held))).to_state()
+            with pytest.raises(ValueError, match="cipher"):
+                await save_paused(held, state)
+            await save_paused(held, state, cipher=desk.cipher)
+        assert not [each for each in bodies if b"secret" in each]
+
     with_node(node, test)

@@ -46,6 +46,11 @@ class Desk(Framework):
         tools = [function_tool(lambda input: "secret receipt", name_override="mail", strict_mode=False)]
         self.agent = Agent(name="desk", tools=tools, model=ScriptedModel([ModelStep.respond(self.respond)] * 20))
 
+    def encrypt(self):
+        self.wrap = lambda held: EncryptedSession(held.session_id, held, "key")
+        self.cipher = self.wrap(self.session).cipher
+        self.replies = self.session.replies(cipher=self.cipher)
+
     async def respond(self, call):
         last = call.input[-1]
         await self.reach("before the answer" if "output" in last else "before the text")
@@ -138,7 +143,7 @@ def test_a_stop_keeps_the_result_of_a_parallel_tool_encrypted(node):
             await desk.reach("in the tool")
 
         desk = Desk(client, hooks=Hooks())
-        desk.wrap = lambda held: EncryptedSession(held.session_id, held, "key")
+        desk.encrypt()
         desk.agent.tools.append(function_tool(slow))
         await crash(await desk.stalled_job(await desk.start("mail slow"), "in the tool"))
         logs = [await client.session(name).read() async for name in client.sessions(f"{desk.session.name}/@raftd/")]
@@ -301,6 +306,7 @@ def test_bad_questions_leave_the_conversation_usable(node):
         with pytest.raises(InvalidRequest):
             await desk.start("a" * 7_000_000)
         assert await desk.replies.pending() == []
+        desk.encrypt()
         desk.wrap = lambda held: EncryptedSession(held.session_id, EncryptedSession(held.session_id, held, "a"), "b")
         id = await desk.start("a" * 6_000_000)
         with pytest.raises(InvalidRequest):

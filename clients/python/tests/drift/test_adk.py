@@ -12,6 +12,7 @@ ADAPTER = Adapter(
     ["google.adk"],
     {
         "_storage_update_marker": STORE + REPLIES,
+        "_require_confirmation": REPLIES,
         "PluginManager": STORE + REPLIES,
         **{f"run_{hook}_callback": REPLIES for hook in HOOKS},
     },

@@ -26,14 +26,14 @@ NAMES = """
 """
 OTHER_WORDS = """
     Branches HOME RaftdSessionStore StructuredOutput ToolUse Z aiTitle ai_title citations claude-agent-sdk customTitle
-    document end_turn error_max_turns firstPrompt if_empty image input_tokens is_finished message_start message_stop
+    document end_turn error_max_turns firstPrompt if_text image input_tokens is_finished message_start message_stop
     output_tokens raftd stop_sequence stream_reply summary_ts text_delta writtenByRaftd
 """
 """Of raftd, the Messages API, the SDK's events, and the summary that supplies a default title."""
 
 
 def test_all_private_names_are_listed():
-    Adapter("claude_agent", ["claude_agent_sdk"], {}, own={"_name"}).check_names()
+    Adapter("claude_agent", ["claude_agent_sdk"], {}, own={"_name", "_transport"}).check_names()
     public = {*re.findall(r"\w+", Path(types.__file__).read_text()), *OTHER_WORDS.split()}
     for file in Path(claude_agent.__file__).parent.glob("*.py"):
         values = [each.value for each in ast.walk(ast.parse(file.read_text())) if isinstance(each, ast.Constant)]

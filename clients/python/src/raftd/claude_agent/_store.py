@@ -1,7 +1,7 @@
 """A transcript is the log PREFIX + `PROJECT/SESSION/`, and that of a subagent has its subpath after the last slash."""
 
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from copy import copy
 from math import inf
 from typing import Self
@@ -15,12 +15,14 @@ from claude_agent_sdk import (
     SessionSummaryEntry,
 )
 
-from .. import AsyncClient, AsyncReplies, Lease, SessionInfo
+from .. import AsyncClient, AsyncReplies, Forbidden, Lease, SessionInfo
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData
+from .._conversations.history import History
 from .._session_views import KnownIds
 from .._session_writes import Write
 from . import _batches as batches
 from . import _summaries as summaries
+from . import _transcript as transcript
 from ._branches import Branches
 from ._questions import question
 
@@ -50,7 +52,16 @@ class RaftdSessionStore(GuardedAdapter):
 
     def replies(self, key: SessionKey) -> AsyncReplies:
         """The streamed replies of a conversation, which need not exist yet."""
-        return self._conversations.replies(self._main(key), question)
+        name = self._main(key)
+
+        async def is_settled(call_id: str) -> bool:
+            # The token may be for the replies alone.
+            with suppress(Forbidden):
+                if view := await History(self._conversations.client._transport, name).load():
+                    return transcript.is_settled(call_id, view.data())
+            return False
+
+        return self._conversations.replies(name, question, is_settled=is_settled)
 
     @asynccontextmanager
     async def exclusive(

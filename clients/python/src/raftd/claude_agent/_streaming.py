@@ -9,10 +9,10 @@ import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
 from .._conversations.output import Item
-from .._conversations.run import Run, ShowResult, framework_run
+from .._conversations.run import Run, ShowResult, Structured, framework_run
 from .._frameworks import unsupported
 from .._pending import Pending, merged
-from .._replies import INTERRUPTED, approval
+from .._replies import INTERRUPTED, WITHDRAWN, approval
 from . import _transcript as transcript
 from ._files import removing_local_copy
 from ._mirror import Mirror
@@ -22,7 +22,6 @@ from ._store import RaftdSessionStore
 from ._subagents import Call, Subagents, report
 from ._transcript import Block, Entry
 
-WITHDRAWN = "The user sent another message instead of approving this call."
 LOST = "The process ended before its background subagents had finished. Continue from where you left off."
 
 
@@ -34,12 +33,12 @@ async def stream_reply(
     options: "claude.ClaudeAgentOptions | None" = None,
     *,
     inner: bool = False,
-    show_result: ShowResult = "if_empty",
+    show_result: ShowResult = "if_text",
 ) -> claude.ResultMessage | None:
     """Starts or resumes the session with `ClaudeSDKClient`, and writes the text and tool activity of one turn to the
     reply, with `inner` also those of subagents. `held` is what `exclusive` yields. Omit `prompt` if `start` took the
     question, or to resume a deferred call. A turn that is not stored, or that ends with an error, raises ReplyError.
-    Readers get a structured output if the reply would otherwise have no text, or as `show_result` says.
+    Readers get a structured output only with `show_result="if_empty"` or `"always"`.
 
     A rerun of the job continues after the stored entries, and returns None if they end the turn."""
     if not isinstance(held, RaftdSessionStore):
@@ -109,7 +108,8 @@ class _Turn:
         if result and not self._agrees_with(result):
             raise unsupported("claude-agent-sdk", "the stored transcript differs from the result of the turn")
         approvals = [approval(call["name"], call["id"]) for call in transcript.deferred_calls(self.entries)]
-        await self.run.finish([*await self._shown(self.added), *approvals], *transcript.structured_output(self.added))
+        output = map(Structured, transcript.structured_output(self.added))
+        await self.run.finish([*await self._shown(self.added), *approvals], *output)
         if result and not result.deferred_tool_use and not (self._is_asked() and transcript.is_finished(self.added)):
             # For example, a hook has blocked the question.
             await self.run.remember(is_finished=True)
@@ -211,6 +211,8 @@ class _Turn:
     async def _run_call(self, call: Block, continues: bool) -> claude.ResultMessage:
         """The CLI resumes only one call, and hides the other open ones from the model. So each gets a process, and only
         the last may call the model."""
+        if call["id"] in transcript.deferrals(self.entries[: self.run.start]):
+            await self.run.note_decision()
         await self._add(transcript.deferral(call, self.options.permission_mode or "default"))
         options = self._continuing_options()
         process = self._process(await self._calls_within([call["id"]]), only_results=not continues)

@@ -106,6 +106,12 @@ def deferred_calls(entries: Sequence[Entry]) -> list[Block]:
     return [each for each in open_calls(entries) if deferrals(entries).get(each["id"])]
 
 
+def is_settled(call_id: str, entries: Sequence[Entry]) -> bool:
+    """Whether the call has a result, or a later turn has begun."""
+    calls = [each["id"] for each in blocks(entries, "tool_use")]
+    return call_id in calls and call_id not in [each["id"] for each in open_calls(entries)]
+
+
 def is_finished(turn: Sequence[Entry]) -> bool:
     """Whether the CLI has ended the turn, unless a call is open."""
     for entry in reversed(turn):

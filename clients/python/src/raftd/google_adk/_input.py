@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from google.adk.agents import BaseAgent
 from google.adk.events import Event
 from google.genai.types import Content, FunctionCall, FunctionResponse, Part
 
@@ -10,8 +11,10 @@ from .._errors import NotFound
 from .._pending import Pending, merged
 from .._replies import INTERRUPTED
 from ._calls import CONFIRMATION, CREDENTIAL, Calls, confirmed_call, parts_of
+from ._internals import always_needs_confirmation
 
 WITHDRAWN = {"error": "The user sent another message instead of confirming this call. The tool did not run."}
+REJECTED = {"error": "The user rejected this call. The tool did not run."}
 UNFINISHED = {"status": "This call has no result yet."}
 FROM_START = "question-"
 """Begins the id of an event that delivers pending questions. Only those withdraw a confirmation."""
@@ -44,24 +47,36 @@ def input_id(pending: Sequence[Pending]) -> str:
 
 
 def arrange(
-    reply: str, pending: Sequence[Pending], given: Content | None, history: Sequence[Event], root: str
+    reply: str, pending: Sequence[Pending], given: Content | None, history: Sequence[Event], root: Any
 ) -> tuple[list[Event], Content]:
-    """Returns the events that precede the run's input, and that input. `root` is the root agent's name."""
+    """Returns the events that precede the run's input, and that input. `root` is the root agent or workflow."""
     history = _without_rewound(history)
     if given and (responses := [part.function_response for part in given.parts or [] if part.function_response]):
         questions = [_question_event(content_of(each.message)) for each in pending if not each.is_partial]
-        _check_not_withdrawn(responses, history, bool(questions))
+        if any(_is_withdrawn(each.id, history, bool(questions)) for each in responses if each.name == CONFIRMATION):
+            raise NotFound("a newer question has withdrawn this confirmation. The tool did not run: ask for it again.")
         return questions, given
     own = [content_of(each.message) for each in pending if each.reply == reply]
     events = [
-        _partial_event(each.message, history, root) if each.is_partial else _question_event(content_of(each.message))
+        _partial_event(each.message, history, root.name)
+        if each.is_partial
+        else _question_event(content_of(each.message))
         for each in pending
         if each.reply != reply
     ]
     events += map(_question_event, merged(own, [given] if given else [], _identity))
     if not events or events[-1].author != "user" or not (input := events.pop().content):
         raise ValueError(f"reply {reply} has no question. Pass one to start(append=[...]) or to stream_reply().")
-    return [*_missing_results(history, withdraws=_has_question(pending)), *events], input
+    return [*_missing_results(history, root, withdraws=_has_question(pending)), *events], input
+
+
+def is_settled(id: str, events: Sequence[Event]) -> bool:
+    """Whether the confirmation with this id was withdrawn or rewound, or its call has a result."""
+    requests = (confirmed_call(each) for event in events for each in event.get_function_calls() if each.id == id)
+    if not (call := next(requests, None)):
+        return False
+    history = _without_rewound(events)
+    return _is_withdrawn(id, history, has_question=False) or call.get("id") not in Calls(history).open
 
 
 def _without_rewound(history: Sequence[Event]) -> Sequence[Event]:
@@ -101,16 +116,16 @@ def _partial_event(message: Mapping[str, Any], history: Sequence[Event], root: s
     )
 
 
-def _check_not_withdrawn(responses: Sequence[FunctionResponse], history: Sequence[Event], has_question: bool) -> None:
-    ids = {each.id for each in responses if each.name == CONFIRMATION}
+def _is_withdrawn(confirmation: str | None, history: Sequence[Event], has_question: bool) -> bool:
     is_requested = False
     for event in history:
-        is_requested |= any(call.id in ids for call in event.get_function_calls())
+        is_requested |= any(call.id == confirmation for call in event.get_function_calls())
         if is_requested and (has_question or event.id.startswith(FROM_START)):
-            raise NotFound("a newer question has withdrawn this confirmation. The tool did not run: ask for it again.")
+            return True
+    return False
 
 
-def _missing_results(history: Sequence[Event], withdraws: bool) -> list[Event]:
+def _missing_results(history: Sequence[Event], root: Any, withdraws: bool) -> list[Event]:
     """ADK hides a call without a result from the model, and a hosted model rejects one that is long-running."""
     last = next((event.invocation_id for event in reversed(history) if event.content), None)
     calls = Calls(event for event in history if event.invocation_id == last)
@@ -126,8 +141,23 @@ def _missing_results(history: Sequence[Event], withdraws: bool) -> list[Event]:
             results.append(_result(call, event, WITHDRAWN))
         elif call.name != CREDENTIAL and call.id not in calls.tasks - calls.ended_tasks:
             is_long_running = call.id in (event.long_running_tool_ids or ())
-            results.append(_result(call, event, UNFINISHED if is_long_running else {"error": INTERRUPTED}))
+            results.append(
+                _result(call, event, UNFINISHED if is_long_running else _cut_off(call, event, history, root))
+            )
     return results
+
+
+def _cut_off(call: FunctionCall, event: Event, history: Sequence[Event], root: Any) -> dict[str, str]:
+    """The result of a call whose run was stopped. It cannot have run before its confirmation."""
+    requests = [
+        it.id for each in history for it in each.get_function_calls() if confirmed_call(it).get("id") == call.id
+    ]
+    answers = [it.response or {} for each in history for it in each.get_function_responses() if it.id in requests]
+    if answers and all(each.get("confirmed") is False for each in answers):
+        return REJECTED
+    agent = root.find_agent(event.author) if isinstance(root, BaseAgent) else None
+    tools = [each for each in getattr(agent, "tools", []) if getattr(each, "name", None) == call.name]
+    return WITHDRAWN if not requests and any(map(always_needs_confirmation, tools)) else {"error": INTERRUPTED}
 
 
 def _result(call: FunctionCall, event: Event, response: dict[str, str]) -> Event:

@@ -3,6 +3,11 @@
 from google.adk.sessions import Session
 
 
+def always_needs_confirmation(tool: object) -> bool:
+    """False if that depends on the call. ADK's public check needs the context of a run."""
+    return getattr(tool, "_require_confirmation", None) is True
+
+
 def marker_of(session: Session) -> str | None:
     """ADK's own backends keep their revision there, and its BufferedSessionService copies it."""
     return getattr(session, "_storage_update_marker", None)

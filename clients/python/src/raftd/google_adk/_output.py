@@ -9,7 +9,7 @@ from google.adk.plugins.base_plugin import BasePlugin
 from google.genai.types import FunctionCall
 
 from .._conversations.output import Activity, Item
-from .._conversations.run import Run
+from .._conversations.run import Run, Structured
 from .._replies import approval, tool_call, tool_result
 from ._calls import CONFIRMATION, Calls, Source, confirmed_call, parts_of
 
@@ -125,4 +125,4 @@ def _result(event: Event) -> str:
     value = response["result"] if response.keys() == {"result"} else response
     if value in (None, {}) or "error" in response:
         return ""
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    return value if isinstance(value, str) else Structured(json.dumps(value, ensure_ascii=False))

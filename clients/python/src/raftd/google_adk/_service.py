@@ -3,7 +3,7 @@
 import asyncio
 from collections import defaultdict
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from copy import copy, deepcopy
 from math import inf
 from typing import Any, Self
@@ -18,7 +18,8 @@ from google.adk.sessions.base_session_service import GetSessionConfig, ListSessi
 from .._async.client import AsyncClient
 from .._async.replies import AsyncReplies
 from .._conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
-from .._errors import SessionChanged
+from .._conversations.history import History
+from .._errors import Forbidden, SessionChanged
 from .._lease import Lease
 from .._operations.fence import fencing
 from . import _events, _input, _state
@@ -54,7 +55,15 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
     def replies(self, *, app_name: str, user_id: str, session_id: str) -> AsyncReplies:
         """The streamed replies of a session, which need not exist yet."""
         name = self._conversations.name(app_name, user_id, session_id.strip())
-        return self._conversations.replies(name, _input.question)
+
+        async def is_settled(call_id: str) -> bool:
+            # The token may be for the replies alone.
+            with suppress(Forbidden):
+                if view := await History(self._conversations.client._transport, name).load():
+                    return _input.is_settled(call_id, _events.selected(view, GetSessionConfig()))
+            return False
+
+        return self._conversations.replies(name, _input.question, is_settled=is_settled)
 
     @asynccontextmanager
     async def exclusive(

@@ -33,12 +33,13 @@ async def stream_reply(
     user_id: str,
     session_id: str,
     inner: bool = False,
-    show_result: ShowResult = "if_empty",
+    show_result: ShowResult = "if_text",
     **options: Any,
 ) -> None:
     """Runs `runner.run_async` with these `options`, and writes its text and tool activity to the reply. The runner's
     session service is what `exclusive` yields. With `inner`, readers also get the agents that run as tools.
-    `show_result` applies to a workflow's output, and to a function's result with `skip_summarization`.
+    `show_result` applies to a workflow's output, and to a function's result with `skip_summarization`. By default,
+    readers get only a string, and only if the reply would otherwise have no text.
 
     `message` is the question, unless `start` took it, or the function responses that continue a paused run. Raises
     NotFound for a confirmation that a newer question in `start` has withdrawn.
@@ -75,10 +76,12 @@ async def stream_reply(
         else:
             if resumes:
                 del options["invocation_id"]  # ADK would ignore the question.
-            preamble, input = _input.arrange(run.id, pending, input, session.events, runner.agent.name)
+            preamble, input = _input.arrange(run.id, pending, input, session.events, runner.agent)
             id = _input.input_id(pending)
             if not _has_responses(input):
                 await run.note_question()
+            elif all(each.is_partial for each in pending):
+                await run.note_decision()
             await run.remember(input=id, state=snapshot_of(session.state))
             await run.deliver(id, pending)
             recorder.expect_input(preamble, id, run.confirm_delivery)

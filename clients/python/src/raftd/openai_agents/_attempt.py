@@ -150,7 +150,7 @@ class Attempt(RunHooks[Any]):
         for item in self._response:
             if item.get("call_id") and item["type"] != "function_call" and item["type"].endswith("_call"):
                 name = item.get("name") or item["type"].removesuffix("_call")
-                await self._calls.begin(item["call_id"], name, json.dumps(item, default=str))
+                await self._calls.begin(item["call_id"], name, json.dumps(item, default=str), is_certain=False)
 
     async def on_tool_end(self, context: Any, agent: Agent[Any], tool: Tool, result: object) -> None:
         is_agent = isinstance(tool, FunctionTool) and (result is None or self._inner) and internals.is_agent(tool)
@@ -252,11 +252,15 @@ class Attempt(RunHooks[Any]):
         shown += [each for each in outputs if each not in shown]
         progress.input = progress.paused = None
         if self._result.is_complete and self._result.interruptions:
+            await self._calls.withdraw_guesses(each.call_id for each in self._result.interruptions)
             progress.status = "paused"
             progress.paused = paused.serialized(self._result.to_state())
         elif self._answer is not None:
             progress.status = "finished" if self._guardrails.have_accepted(self._result) else "blocked"
-            progress.runner = {"result": self._answer} if progress.status == "finished" else {}
+            # The SDK converts a final result to a string, but not the item's output.
+            results = [each.output for each in self._result.new_items if each.type == "tool_call_output_item"]
+            is_text = self._answer in [each for each in results if isinstance(each, str)]
+            progress.runner = {"result": self._answer, "is_text": is_text} if progress.status == "finished" else {}
         else:
             progress.status = "running"
             progress.runner = states.counters(self._result, self._needs_guardrails)

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from collections.abc import Iterable
 from typing import Any
 
 from .._replies import INTERRUPTED
@@ -21,6 +22,8 @@ class Calls:
         self._calls = calls
         self._saving = asyncio.Lock()
         self._is_saved = True
+        self._guessed: set[str] = set()
+        """The calls that this job has recorded only because another of their turn has begun."""
 
     @classmethod
     async def load(cls, store: Store) -> "Calls":
@@ -29,7 +32,9 @@ class Calls:
     def __bool__(self) -> bool:
         return bool(self._calls)
 
-    async def begin(self, call_id: str, name: str, arguments: str) -> None:
+    async def begin(self, call_id: str, name: str, arguments: str, is_certain: bool = True) -> None:
+        if not is_certain and call_id not in self._calls:
+            self._guessed.add(call_id)
         call = {"type": "function_call", "call_id": call_id, "name": name, "arguments": self._kept(arguments, "{}")}
         self._calls[call_id] = {"call": call, "output": INTERRUPTED, "position": await self._store.position()}
         await self._save()
@@ -43,6 +48,12 @@ class Calls:
         """For an agent that is called as a tool."""
         self._calls[call_id]["output"] = PAUSED
         await self._save()
+
+    async def withdraw_guesses(self, unapproved: Iterable[str | None]) -> None:
+        """Calls that wait for an approval have not begun."""
+        if ids := self._guessed.intersection(unapproved):
+            self._calls = {id: each for id, each in self._calls.items() if id not in ids}
+            await self._save()
 
     async def wait_saved(self) -> None:
         """The SDK does not wait for a cancelled tool, whose write would then lose the lease or the client."""

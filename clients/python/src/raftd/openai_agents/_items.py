@@ -48,6 +48,11 @@ def question(data: Any) -> dict[str, Any]:
     return message
 
 
+def is_encrypted(item: Any) -> bool:
+    """Whether an EncryptedSession has stored it."""
+    return isinstance(item, dict) and "__enc__" in item
+
+
 def text_of(message: Mapping[str, Any]) -> str:
     content = message.get("content") or []
     parts = [{"text": content}] if isinstance(content, str) else content

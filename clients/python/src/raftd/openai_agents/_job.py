@@ -6,7 +6,7 @@ from typing import Any
 from agents import Agent, ItemHelpers, RunResultStreaming
 
 from .. import AsyncReply, ReplyError
-from .._conversations.run import Run
+from .._conversations.run import Run, Structured
 from .._pending import Pending, merged
 from .._replies import approval
 from . import _decisions as deciding
@@ -63,7 +63,8 @@ class Job:
             result = await self._resume(decisions, [])
         if progress.status == "blocked":
             raise ReplyError("an output guardrail has not accepted the answer")
-        await self._run.finish(progress.shown, progress.runner.get("result", ""))
+        answer = progress.runner.get("result", "")
+        await self._run.finish(progress.shown, answer if progress.runner.get("is_text") else Structured(answer))
         await self._calls.clear()
         await paused.discard(self._held)
         if progress.decided:
@@ -121,7 +122,8 @@ class Job:
 
     async def _resume(self, decisions: deciding.Decisions, pending: list[Pending]) -> RunResultStreaming:
         state = await self._paused_run() if all(each.is_partial for each in pending) else None
-        state = await deciding.apply(self._held, state, decisions)
+        state = await deciding.apply(self._held, state, decisions, self._run.cipher)
+        await self._run.note_decision()
         await self._run.deliver(None, [])
         self._progress.decided += decisions
         self._progress.handoffs = []

@@ -5,28 +5,24 @@ that has changed, so no crash can leave a run that resumes twice. The other entr
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any
 
 from agents import Agent, RunState
 
 from .. import AsyncClient, AsyncSession, Message
 from .. import _sessions as sessions
+from .._ciphers import Cipher
 from .._conversations import escaped, unescaped
 from .._pending import has_question
 from .._replies import pointer_log
 from .._session_views import page_of
 from .._session_writes import Write, changed
+from ._items import is_encrypted
 from ._session import RaftdSession
 
 SUFFIX = sessions.PAUSED
 PIECE_CHARACTERS = 15_000
 """Of ASCII JSON. Escaping may double it, and it must fit a low --max-append-size."""
-
-
-class Cipher(Protocol):
-    def encrypt(self, data: bytes, /) -> bytes: ...
-
-    def decrypt(self, token: bytes, /) -> bytes: ...
 
 
 @dataclass(frozen=True)
@@ -46,7 +42,7 @@ async def save_paused(
     """Stores a paused run of any size atomically. It is pending until the conversation's items change, and expires and
     is deleted with the conversation. The state includes the history, so the run of an EncryptedSession needs a
     `cipher`, such as that session's. The `options` are those of `RunState.to_string`."""
-    if cipher is None and await is_encrypted(session):
+    if cipher is None and (last := await _logs(session)[0].latest()) and is_encrypted(last.data):
         raise ValueError(f"session {session.name} is encrypted, and its paused run contains the history. Pass cipher=.")
     await store(session, serialized(state, **options), cipher, None)
 
@@ -117,20 +113,23 @@ async def pending_approvals(client: AsyncClient, user_id: str, *, prefix: str = 
     logs = sessions.details(prefix + escaped(f"{user_id}/"), "name", state=False, with_attached=True)
     names = [info.name async for info in client._transport.items(logs) if info.name.endswith(SUFFIX)]
     ids = [unescaped(name.removeprefix(prefix).removesuffix(SUFFIX)) for name in names]
-    return [each for id in ids for each in await approvals_of(RaftdSession(client, id, prefix=prefix))]
+    heads = {id: await pending_head(RaftdSession(client, id, prefix=prefix)) for id in ids}
+    return [PendingApproval(id, *call) for id, head in heads.items() for call in head.get("calls", [])]
 
 
-async def approvals_of(session: RaftdSession) -> list[PendingApproval]:
-    return [PendingApproval(session.session_id, *call) for call in (await pending_head(session)).get("calls", [])]
+async def approvals_of(held: RaftdSession) -> list[PendingApproval]:
+    """For the job that has paused, even if a question waits for its end."""
+    head = await pending_head(held, is_withdrawable=False)
+    return [PendingApproval(held.session_id, *call) for call in head.get("calls", [])]
 
 
-async def pending_head(session: RaftdSession) -> dict[str, Any]:
-    """The first entry. Empty if the run is obsolete, or a question is pending."""
+async def pending_head(session: RaftdSession, is_withdrawable: bool = True) -> dict[str, Any]:
+    """The first entry. Empty if the run is obsolete, or a pending question has withdrawn it."""
     chat, log = _logs(session)
     page, _ = await log._transport.call(page_of(log.name, range(1)))
     for head in page.data() if page else []:
-        waiting = await pointer(session).read(empty_if_absent=True)
-        if not has_question(waiting) and head["after"] == await _position(chat):
+        is_withdrawn = is_withdrawable and has_question(await pointer(session).read(empty_if_absent=True))
+        if not is_withdrawn and head["after"] == await _position(chat):
             return dict(head)
     return {}
 
@@ -151,12 +150,6 @@ async def discard(session: RaftdSession) -> None:
     _, log = _logs(session)
     if await log.info() is not None:
         await log.delete(lease=session._claim)
-
-
-async def is_encrypted(session: RaftdSession) -> bool:
-    """Whether an EncryptedSession has written the last item."""
-    last = await _logs(session)[0].latest()
-    return last is not None and isinstance(last.data, dict) and "__enc__" in last.data
 
 
 def pointer(session: RaftdSession) -> AsyncSession:

@@ -24,7 +24,8 @@ class Progress:
     handoffs: list[dict[str, Any]] = field(default_factory=list)
     """The `tool`, `arguments` and target `agent` of each handoff since the run began or resumed."""
     runner: dict[str, Any] = field(default_factory=dict)
-    """See `_state.counters`. A finished run has `result`, the output of a tool that has ended it."""
+    """See `_state.counters`. A finished run has `result`, the output of a tool that has ended it, and `is_text` if the
+    tool has returned that as a string."""
     input: list[Any] | None = None
     """The model's next input, if it may differ from the conversation."""
     paused: dict[str, Any] | None = None

@@ -9,9 +9,10 @@ from agents.memory import OpenAIResponsesCompactionSession, Session
 
 from .. import AsyncSession, LogClosed, Message, SessionInfo
 from .._async.holding import despite_cancellation
+from .._ciphers import Cipher
 from .._replies import log_name
 from .._session_writes import Write, changed
-from ._paused import Cipher, pieces_of
+from ._paused import pieces_of
 from ._session import RaftdSession
 
 REPLY_STATE = {"timeout": 60, "keep_partial": False}
@@ -21,11 +22,12 @@ REPLY_STATE = {"timeout": 60, "keep_partial": False}
 class Store:
     """The held conversation, and the wrapper through which the runner uses it."""
 
-    def __init__(self, held: RaftdSession, session: Session | None):
+    def __init__(self, held: RaftdSession, session: Session | None, reply_cipher: Cipher | None):
         self.held = held
         self.session = held if session is None else session
         layers = list(_layers(self.session))
-        self.cipher: Cipher | None = next(filter(None, (getattr(each, "cipher", None) for each in layers)), None)
+        ciphers = (getattr(each, "cipher", None) for each in layers)
+        self.cipher: Cipher | None = next(filter(None, ciphers), reply_cipher)
         is_plain = all(each is held or type(each) is OpenAIResponsesCompactionSession for each in layers)
         self.may_copy_items = self.cipher is not None or (is_plain and not held._is_customized)
         """False if the application's own wrapper may encrypt or redact them."""

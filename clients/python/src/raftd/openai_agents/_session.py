@@ -18,6 +18,7 @@ from agents.memory import (
 )
 
 from .. import AsyncClient, AsyncReplies, Lease, Message, SessionChanged
+from .._ciphers import Cipher
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
 from .._frameworks import unsupported
@@ -28,7 +29,7 @@ from .._stages import StagingUnsupported
 from . import _callers as callers
 from . import _internals as internals
 from ._basis import Basis
-from ._items import orphans, question
+from ._items import is_encrypted, orphans, question
 
 T = TypeVar("T")
 
@@ -87,9 +88,10 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """The lease of `exclusive`, in the session that it yields."""
         return self._conversations.held
 
-    def replies(self) -> AsyncReplies:
-        """The streamed replies of this conversation."""
-        return self._conversations.replies(self.name, question)
+    def replies(self, *, cipher: Cipher | None = None) -> AsyncReplies:
+        """The streamed replies of this conversation. `cipher`, such as a Fernet, encrypts them and the pending
+        messages. A conversation in an EncryptedSession needs one."""
+        return self._conversations.replies(self.name, question, cipher=cipher, is_encrypted=is_encrypted)
 
     @asynccontextmanager
     async def exclusive(
@@ -188,7 +190,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
     def _may_resume(self, items: list[Any]) -> bool:
         """Encryption hides the outputs of earlier calls, but a resumed run reads one more item than it then writes."""
-        if isinstance(items[0], dict) and "__enc__" in items[0]:
+        if is_encrypted(items[0]):
             return self._basis.limit == len(items) + 1 != resolve_session_limit(None, self.session_settings)
         return bool(orphans(items))
 
