@@ -150,7 +150,7 @@ def test_a_backup_of_release_0_4_restores_with_and_without_its_contents(raftctl,
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("release", ["0.5", "0.6", "0.7", "0.8", "0.9", "0.10"])
+@pytest.mark.parametrize("release", ["0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11"])
 def test_a_repository_of_a_release_restores(raftctl, spare, tmp_path, release):
     shutil.unpack_archive(RELEASED / release / "repository.tar.xz", tmp_path / "repo")
     assert raftctl.json("verify", "--repo", "repo")["ok"]

@@ -25,8 +25,6 @@ Outcomes = dict[str, Outcome]
 HANG_SECONDS = {"pytest": 3600, "node": 600}
 TESTBED_FOLDERS = ["Tests/Testbed", "Tests/Support", "scripts/lib"]
 """Since release 0.8, since 0.6, and before."""
-PACKAGES = ".packages"
-"""The folder of a checkout whose packages take precedence over the current ones."""
 SUITES = {
     "python": ["test_*.py", "frameworks/test_*.py"],
     "langgraph": ["langgraph_saver/test_*.py"],
@@ -65,7 +63,6 @@ def _run_python(checkout: Path, files: list[str], log: Path) -> Outcomes:
     command += [f"tests/{file}" for file in files]
     # Some seeds make the random tests of 0.5 and 0.6 attempt a replay that LangGraph rejects with any saver.
     variables = pytest_environment(raftd=client / "src", testbed=testbed) | {"RAFTD_TEST_SEED": "497228"}
-    variables["PYTHONPATH"] += f"{os.pathsep}{checkout / PACKAGES}"
     _run(command, client, variables, log, HANG_SECONDS["pytest"])
     # The nodes' preallocated segments take up to 7 GB per suite. Their log files stay.
     for segments in list(log.with_suffix(".data").rglob("raft_log")):

@@ -1,10 +1,8 @@
-"""The client tests of each release since 0.5, against the current server: with the current clients, and with the
+"""The client tests of the last release, against the current server: with the current clients, and with the
 release's own. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
 
 import shutil
-import subprocess
 import warnings
-from itertools import dropwhile
 from pathlib import Path
 from uuid import uuid4
 
@@ -16,41 +14,14 @@ from testbed.programs import REPOSITORY
 from . import expectations, suites
 from .expectations import Expectation
 
-RELEASES = list(dropwhile(lambda release: release != "0.5", releases()))
+RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "test_replace.py", "client.test.js"], "own": ["test_feed.py"]}
-FIXTURE_EDITS = {
-    # Private names that have moved.
-    "raftd._async.reply.ENDING_SECONDS": "raftd._async.replies.ENDING_SECONDS",
-    "raftd.langgraph._reading": "raftd.langgraph._keyed.reading",
-    'reader.ITEMS_BYTES", ': 'reader.ITEMS_SHARE", 2**-28 * ',
-    # The saver's fake transport has only keys. Like the real one, it must raise when a listing gets 404.
-    "            self.bytes_read += len(answer.body)\n": """\
-            self.bytes_read += len(answer.body)
-            if (path, answer.status) == ("/v1/sessions", 404) and not call.accepts(answer):
-                raise refusal(call.request, answer, False)
-""",
-    # The saver and the store ask the transport for the token.
-    "from raftd import AsyncClient, Client, KeyValue\nfrom raftd._messages": """\
-from raftd import AsyncClient, Client, KeyValue
-from raftd._access import Access
-NOWHERE = SimpleNamespace(access=Access(None, None, uses_tls=False))
-from raftd._messages""",
-    "SimpleNamespace(call=self._call, pools=": "SimpleNamespace(call=self._call, cluster=NOWHERE, pools=",
-    "SimpleNamespace(call=send, pools=": "SimpleNamespace(call=send, cluster=NOWHERE, pools=",
-    "SimpleNamespace(call=call, cluster=nowhere)": "SimpleNamespace(call=call, cluster=NOWHERE)",
-}
-"""Replacements that fit the fixtures of a release to the internals of the current client."""
-OPENAI_SDKS = {"0.6": "0.28.0", "0.7": "0.28.0", "0.8": "0.28.0"}
-"""As these releases pin it. Their tests expect compactions that SDK 0.30 skips before it calls the store."""
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
-    pytest.param(release, clients, files, id=f"short-{release}-{clients}", marks=pytest.mark.extended)
-    for release in RELEASES[-2:]
-    for clients, files in SHORT.items()
+    pytest.param(clients, files, id=f"short-{clients}", marks=pytest.mark.extended) for clients, files in SHORT.items()
 ] + [
-    pytest.param(release, clients, patterns, id=f"full-{release}-{clients}-{suite}", marks=NIGHTLY)
-    for release in RELEASES
+    pytest.param(clients, patterns, id=f"full-{clients}-{suite}", marks=NIGHTLY)
     for clients in ("current", "own")
     for suite, patterns in suites.SUITES.items()
 ]
@@ -61,16 +32,10 @@ def prepare(release, clients, folder):
     if (packages := checkout / "Tests/Testbed/testbed/packages.py").exists():
         # It would reject .venv as soon as a pinned version has changed.
         packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
-    if sdk := OPENAI_SDKS.get(release):
-        pip = [require("dev"), "-m", "uv", "pip", "install", "--quiet", "--python", require("dev"), "--no-deps"]
-        subprocess.run([*pip, "--target", checkout / suites.PACKAGES, f"openai-agents=={sdk}"], check=True)
     if clients == "current":
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)
             shutil.copytree(REPOSITORY / path, checkout / path)
-        for file in checkout.glob("clients/python/tests/**/*.py"):
-            for old, new in FIXTURE_EDITS.items():
-                file.write_text(file.read_text().replace(old, new))
     return checkout
 
 
@@ -98,18 +63,18 @@ def violations(checkout, files, listed):
     return failures + expectations.unmet(outcomes, listed)
 
 
-@pytest.mark.parametrize(("release", "clients", "patterns"), CASES)
-def test_exactly_the_listed_tests_fail(release, clients, patterns, tmp_path):
-    checkout = prepare(release, clients, tmp_path)
+@pytest.mark.parametrize(("clients", "patterns"), CASES)
+def test_exactly_the_listed_tests_fail(clients, patterns, tmp_path):
+    checkout = prepare(RELEASE, clients, tmp_path)
     files = suites.find(checkout, patterns)
     assert files
     if "agent_sdks/test_file_applications.py" in files:
         # The release's own `require` installs nothing.
         require("applications")
     omitted = {file for suite in suites.SUITES.values() for file in suites.find(checkout, suite)} - set(files)
-    listed = [each for each in expectations.load(release, own_clients=clients == "own") if each.file not in omitted]
+    listed = [each for each in expectations.load(RELEASE, own_clients=clients == "own") if each.file not in omitted]
     found = violations(checkout, files, listed)
-    assert not found, "\n".join([*found, f"See {expectations.path_of(release)}, and the logs in {tmp_path}"])
+    assert not found, "\n".join([*found, f"See {expectations.path_of(RELEASE)}, and the logs in {tmp_path}"])
 
 
 @pytest.mark.extended

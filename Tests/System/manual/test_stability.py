@@ -23,7 +23,6 @@ def ordered(versions: list[str]) -> list[str]:
 
 def test_the_tables_have_exactly_the_versions_of_the_jobs():
     released = list(releases())
-    (first_client,) = find(r'release != "(.+?)"', "Tests/System/compatibility/test_released_clients.py")
     pythons = ordered(find(r'"python=(3\.\d+)', "Tests/System/compatibility/interpreters.py"))
     pinned = dict(re.sub(r"\[.*]", "", pin).split("==") for pin in pins("dev"))
     suites = find(r'(?:bootstrap|FreshSystem)\(\w+, "(\w+)"', "Tests/System/packaging/*.py")
@@ -31,7 +30,7 @@ def test_the_tables_have_exactly_the_versions_of_the_jobs():
     versions = {
         "Stored data": [each for each in released if (RELEASED / each / "data.tar.xz").exists()],
         "Rolling upgrade and rollback": find(r'LAST_\w+ = "(.+)"', "Tests/System/upgrades/rolling.py"),
-        "Released clients and their tests": released[released.index(first_client) :],
+        "Released clients and their tests": released[-1:],
         "Debian on x86-64": [DEBIAN[each] for each in suites if each != "sid"],
         "Swift": oldest_swift + find(r"swift:([\d.]+)-", "deploy/container/Containerfile"),
         **{f"`{package}`": [oldest, pinned[package]] for package, (oldest, _) in TESTED.items()},

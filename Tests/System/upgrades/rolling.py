@@ -9,7 +9,7 @@ from testbed.node import Node
 from testbed.programs import Programs
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
-LAST_RELEASE = "0.10"
+LAST_RELEASE = "0.11"
 LAST_OLDER_FORMAT = "0.6"
 """The last release with an older disk format: only an upgrade from it exercises the hold."""
 HEAP = "/v1/heaps/upgraded"

@@ -11,12 +11,11 @@ from testbed.timings import HANG_SECONDS
 
 from .rolling import LAST_RELEASE, Plan
 
-pytestmark = [
-    pytest.mark.nightly(job="release-upgrade", short=True),
-    pytest.mark.parametrize("plan", [Plan(LAST_RELEASE, is_timed=False)], ids=["release"]),
-]
+pytestmark = pytest.mark.nightly(job="release-upgrade", short=True)
+beside_the_last_release = pytest.mark.parametrize("plan", [Plan(LAST_RELEASE, is_timed=False)], ids=["release"])
 
 
+@beside_the_last_release
 def test_a_member_leaves_through_every_pair_of_releases(plan, old, programs, old_cluster):
     cluster = old_cluster()
     older, newer, subject = cluster.nodes
@@ -32,6 +31,7 @@ def test_a_member_leaves_through_every_pair_of_releases(plan, old, programs, old
                 wait_voters(cluster, 3)
 
 
+@beside_the_last_release
 def test_the_last_release_opens_a_directory_with_a_conflict(plan, old, programs, tmp_path, cleanup):
     cluster = cleanup.enter_context(Cluster.on_free_ports(old, tmp_path, plan.flags, count=2, founders=1))
     cluster.start(timeout=HANG_SECONDS)
@@ -52,6 +52,7 @@ def test_the_last_release_opens_a_directory_with_a_conflict(plan, old, programs,
     eventually("the outdated file to go", lambda: not (second.directory / "conflicts").exists())
 
 
+@pytest.mark.parametrize("plan", [Plan("0.10", is_timed=False)], ids=["0.10"])
 def test_a_token_with_more_than_64_rules_needs_the_upgrade_and_survives_a_rollback(plan, old, programs, old_cluster):
     cluster = old_cluster()
     first, *_, last = cluster.nodes

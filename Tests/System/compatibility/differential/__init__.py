@@ -1,1 +1,0 @@
-"""Runs the same generated programs on two releases, and compares what the programs can observe."""
