@@ -20,15 +20,6 @@
   path: /spec/template/spec/containers/0/env/-
   value: {name: RAFTD_REQUIRE_TOKENS, valueFrom: {secretKeyRef: {name: raftd-ca, key: require-tokens, optional: true}}}
 
-# The certificate is valid for these names, in addition to the pod's advertised name, its IP address and localhost.
-- op: add
-  path: /spec/template/spec/containers/0/env/-
-  value:
-    name: RAFTD_ALLOWED_HOSTS
-    value: "raftd,raftd.$(NAMESPACE),raftd.$(NAMESPACE).svc,raftd.$(NAMESPACE).svc.cluster.local,\
-      raftd-peers,raftd-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).cluster.local,\
-      $(POD).raftd-peers,$(POD).raftd-peers.$(NAMESPACE),$(POD).$(DOMAIN).cluster.local"
-
 # With these, `kubectl exec raftd-0 -- raftctl ...` needs no options, and acts as an administrator.
 - op: add
   path: /spec/template/spec/containers/0/env/-

@@ -53,7 +53,7 @@ spec:
           labelSelector: {matchLabels: {app: raftd}}
       containers:
         - name: raftd
-          image: localhost/raftd:0.11.0
+          image: localhost/raftd:0.12.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -61,6 +61,11 @@ spec:
             # Variables, not flags: release 0.6 ignores them, so a rollback needs only the old image.
             - {name: RAFTD_AUTO_JOIN, value: "true"}
             - {name: RAFTD_REPLACE_AFTER, value: 1m}
+            # The services' names, which the node serves and its certificate lists.
+            - name: RAFTD_ALLOWED_HOSTS
+              value: "raftd,raftd.$(NAMESPACE),raftd.$(NAMESPACE).svc,raftd.$(NAMESPACE).svc.cluster.local,\
+                raftd-peers,raftd-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).cluster.local,\
+                $(POD).raftd-peers,$(POD).raftd-peers.$(NAMESPACE),$(POD).$(DOMAIN).cluster.local"
           args:
             - --node-id=$(POD)
             - --cluster-host=0.0.0.0

@@ -24,7 +24,24 @@ import Testing
         }
     }
 
-    /// Programs other than browsers call a node by any name: behind a proxy, through a tunnel.
+    @Test(arguments: [
+        ("127.0.0.1:8001", true), ("[::1]:8001", true), ("[::ffff:10.0.0.1]", true), ("raftd", true),
+        ("raftd.:1", true),
+        ("node1.localhost:8001", true), ("raftd.prod.svc", true), ("raftd.prod.SVC.cluster.local.", true),
+        ("host.docker.internal:1", true), ("RAFT.example:1", true), ("member.example", true), ("listed.example", true),
+        ("evil.example", false), ("evil.example.:8001", false), ("127.0.0.1.evil.example", false), ("raftd.dev", false),
+        ("a.local.example", false), ("evil.notlocal", false), ("localhost.evil", false), ("1.2.3.x:80", false),
+    ])
+    func withoutTLSOrTokensNoPublicNameIsServed(host: String, isServed: Bool) throws {
+        let request = try request("GET /v1/kv/a", [], host: host)
+        let check = { (hosts: AllowList) in
+            // discarded: the only error is the rejection
+            (try? Self.validator(hosts: hosts).checkHost(of: request) { "member.example:7001" }) != nil
+        }
+        #expect(check(.only(["listed.example"])) == isServed && check(.any))
+    }
+
+    /// With TLS or tokens, programs other than browsers call a node by any name: behind a proxy, through a tunnel.
     @Test(arguments: ["anything.example", "localhost:1", "10.0.0.1"])
     func whoIsNoBrowserIsLetIn(host: String) throws {
         #expect(try verdict(host: host, []) == "ok")

@@ -36,7 +36,9 @@ struct LayeredTarget {
     private static let outside: [String: Layer] = [
         "Sources/Raft": .core, "Sources/CLibUV": .io, "Sources/Node": .programs,
     ]
-    private static let systemModules: Set<String> = ["Glibc", "Synchronization", "ArgumentParser", "Logging"]
+    private static let systemModules: Set<String> = [
+        "Glibc", "Synchronization", "ArgumentParser", "Logging", "FoundationEssentials",
+    ]
 
     static let all = Result {
         try outside.map { LayeredTarget(path: $0.key, layer: $0.value) }

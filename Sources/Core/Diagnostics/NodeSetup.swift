@@ -6,7 +6,7 @@ public struct NodeSetup: Sendable {
     public var requiresClusterTLS: Bool = false
     /// True if there is a client port without TLS.
     public var hasPlainClientPort: Bool = false
-    /// True if the node would not form a second cluster on an empty disk: it has `--join` or `--auto-join`.
+    /// True if the node would not form a second cluster on an empty disk: it has `--join` or `--peers`.
     public var rejoins: Bool = false
     /// True with `--replace-after`.
     public var replacesDisks: Bool = false

@@ -7,11 +7,8 @@ import Storage
 public enum ConfigurationCheck {
     /// - Parameter now: seconds since 1970.
     /// - Returns: the warnings, then the result.
-    /// - Throws: if the node would not start, or would ignore a misspelled variable.
+    /// - Throws: if the node would not start.
     public static func report(on options: Options, now: Int64) throws(StartFailure) -> [String] {
-        if let variable = options.unknownVariables.first(where: { $0.intended != nil }) {
-            throw StartFailure(variable.description, status: .usage)
-        }
         if let client = options.client?.listenAddress, let cluster = options.cluster?.listenAddress,
             overlap(client, cluster)
         {
@@ -22,11 +19,9 @@ public enum ConfigurationCheck {
             // discarded: only the validation counts
             _ = try NodeCertificates(for: options, now: now)
         }
-        let path = DataDirectory.path(for: options)
-        let isNew = try !DataDirectory.hasData(at: path)
-        if isNew { try PendingRestore.check(beside: path, options) }
-        let warnings = options.warnings + (isNew ? NeighbouringData.warnings(beside: path) : [])
-        let data = isNew ? "would start empty in" : "has its data in"
+        let path = try options.dataRoot.find(options.directoryName)
+        let warnings = options.warnings + (try DataDirectory.check(path, options))
+        let data = try DataDirectory.hasData(at: path) ? "has its data in" : "would start empty in"
         return warnings.map { "warning: \($0)" }
             + ["The configuration is valid. \(options.nodeID) \(data) \(Printable.text(path))."]
     }

@@ -7,7 +7,7 @@ extension Options {
         var setup: NodeSetup = NodeSetup()
         setup.requiresClusterTLS = security.clusterAuthority != nil && !security.isInsecure
         setup.hasPlainClientPort = client != nil && security.clientCertificate == nil
-        setup.rejoins = cluster?.join != nil || healing.joinsPeers
+        setup.rejoins = cluster?.join != nil || cluster?.peers.isEmpty == false
         setup.replacesDisks = healing.replacementMilliseconds != nil
         setup.hasTemporaryData = directory.isTemporary
         let limits: [String: UInt64?] = [

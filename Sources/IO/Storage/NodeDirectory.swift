@@ -17,9 +17,14 @@ public enum NodeDirectory {
 
     /// - Parameter memberID: the node id in cluster mode; nil for a standalone node.
     public static func path(sessionDBPath: String, memberID: String?) -> String {
-        var parent = sessionDBPath[...]
+        path(name(memberID: memberID), in: sessionDBPath)
+    }
+
+    /// The path of a name in a folder, whose path may end with a slash.
+    public static func path(_ name: String, in folder: String) -> String {
+        var parent = folder[...]
         while parent.last == "/" { parent.removeLast() }
-        return "\(parent)/\(name(memberID: memberID))"
+        return "\(parent)/\(name)"
     }
 
     /// The path where `raftd recover` writes the new directory, before it replaces the one at `path`.

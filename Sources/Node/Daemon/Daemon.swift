@@ -27,9 +27,7 @@ public enum Daemon {
             case .check(let options):
                 try ConfigurationCheck.report(on: options, now: Int64(WallClock.milliseconds / 1000)).forEach(
                     Console.say)
-            case .recover(let options):
-                for warning in options.warnings { Console.complain("warning: \(warning)") }
-                try ForcedRecovery(options: options, say: Console.say).run()
+            case .recover(let options): try ForcedRecovery(options: options, say: Console.say).run()
             }
         } catch {
             // One line on stderr.

@@ -22,7 +22,10 @@ final class MachineRecorder {
     /// Must be called after each flush of the replica, before its responses are sent.
     func update(from replica: Replica, log: NodeLog) {
         let old: MachineRecord = record
-        record.wasMember = record.wasMember || replica.raft.isFormed
+        // An empty cluster of one has nothing to lose, and may still be given up for another.
+        if !record.wasMember, replica.raft.isFormed {
+            record.wasMember = replica.stateMachine.contentBytes > 0 || replica.raft.configuration.members.count > 1
+        }
         if replica.isClosed, !wasClosed { record.tokenRevision = replica.stateMachine.tokenRevision }
         wasClosed = replica.isClosed
         // Only `raftctl token open` leads to a later revision without authentication.

@@ -27,6 +27,8 @@ protocol ReplicaAccess: ReplicaClient {
     /// Finds the health of the whole cluster.
     func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion)
     var timeline: TimelineRecorder? { get }
+    /// The address at which the members reach this node.
+    var memberAddress: String { get }
     func addMetrics(to document: inout MetricsDocument)
 }
 

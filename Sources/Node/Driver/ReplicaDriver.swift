@@ -128,6 +128,7 @@ final class ReplicaDriver: ReplicaAccess {
     var stateMachine: StateMachine { replica.stateMachine }
     var sharedState: SharedState { replica.state }
     var isClosed: Bool { replica.isClosed || requiresTokens || recorder?.record.tokenRevision ?? 0 > 0 }
+    var memberAddress: String { replica.memberAddress }
     var tokenStanding: TokenStanding { replica.tokenStanding(now: now) }
     var standing: ReplicaStanding { replica.standing }
     var corruptionReason: String? { replica.corruptionReason }

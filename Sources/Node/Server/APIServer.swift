@@ -221,7 +221,11 @@ final class APIServer {
             try routes.checkOrigin(of: request)
             let access = routes.access(request.route)
             switch try authenticator.identify(request, from: handle.client, for: access, isCurrent: isCurrent) {
-            case .caller(let caller): try perform(request, by: caller, handle, routes)
+            case .caller(let caller):
+                if !replica.isClosed, !options.security.hasTLS(onClientPort: routes.isOpenToPages) {
+                    try routes.checkHost(of: request) { replica.memberAddress }
+                }
+                try perform(request, by: caller, handle, routes)
             case .unknownToken where !mayInquire: throw .unknownToken
             case .unknownToken:
                 authenticator.tokens.inquire { [self] failure in

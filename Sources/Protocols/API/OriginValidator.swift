@@ -3,13 +3,16 @@ public import HTTP
 /// Protects a node from web pages that send requests through a user's browser (DNS rebinding, cross-site requests). A request with `Origin`
 /// or `Sec-Fetch-Site` must name this node as its host, and come from the node's own origin or an allowed one.
 ///
+/// A page's same-origin `GET` over plain HTTP has neither header. So on a port without TLS or tokens, every request must
+/// name a host that no public DNS zone can point to this node.
+///
 /// Pages of allowed origins may also read the responses (Fetch standard, "CORS protocol").
 public struct OriginValidator: Sendable {
     /// This node's id and its advertised host, in canonical form.
     let ownNames: Set<String>
     /// `https` if the port speaks TLS, else `http`.
     let scheme: String
-    /// Further names of this node that browsers may use; IP addresses and `localhost` are always allowed.
+    /// Further names of this node; IP addresses and `localhost` are always allowed.
     let hosts: AllowList
     /// The allowed origins, such as `https://app.example`.
     let origins: AllowList
@@ -37,6 +40,29 @@ public struct OriginValidator: Sendable {
                 .forbidden, "origin_not_allowed",
                 "the origin `\(origin)` may not call this node; add it to --allowed-origins")
         }
+    }
+
+    /// Checks a request at a port without TLS or tokens.
+    /// - Parameter memberAddress: the address at which the node's cluster knows it.
+    /// - Throws: 421 for a name that may belong to a web page.
+    func checkHost(of request: HTTPRequest, memberAddress: () -> String?) throws(APIError) {
+        guard let authority = request.headers.firstBytes("host"), !Self.isPlain(authority) else { return }
+        let host = OriginValidator.host(of: String(decoding: authority, as: UTF8.self))
+        guard !isOwn(host: host), host.contains("."), !Self.privateSuffixes.contains(where: host.hasSuffix),
+            memberAddress().map(OriginValidator.host) != host
+        else { return }
+        throw APIError(
+            .misdirectedRequest, "host_not_allowed",
+            "this port has neither TLS nor tokens, so it does not serve the name `\(host)`; add it to --allowed-hosts")
+    }
+
+    /// The top-level domains that are not in the public DNS.
+    private static let privateSuffixes: [String] = [".localhost", ".local", ".internal", ".svc"]
+
+    /// True for the usual hosts, an IPv4 address and a single label. It spares those requests a string.
+    private static func isPlain(_ authority: ArraySlice<UInt8>) -> Bool {
+        !authority.contains(UInt8(ascii: "."))
+            || authority.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: ":")).contains($0) || $0 == UInt8(ascii: ".") }
     }
 
     // MARK: Sharing answers

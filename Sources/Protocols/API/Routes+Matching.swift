@@ -12,7 +12,7 @@ public struct Routes: Sendable {
     private let places: [[Int]]
     private let origins: OriginValidator
     /// False on the cluster port: no page administers a cluster.
-    private let isOpenToPages: Bool
+    public let isOpenToPages: Bool
     /// `--max-value-size`, in bytes.
     private let maxValueSize: Int
     /// `--max-append-size`, in bytes.
@@ -169,6 +169,18 @@ public struct Routes: Sendable {
 
     /// - Throws: 403 or 421 for a web page that is not allowed.
     public func checkOrigin(of request: HTTPRequest) throws(APIError) { try origins.check(request) }
+
+    /// Checks a request at a port without TLS or tokens. Peers, probes and scrapers use any name, and get no user data.
+    /// - Parameter memberAddress: the address at which the node's cluster knows it.
+    /// - Throws: 421 for a host that may belong to a web page.
+    public func checkHost(of request: HTTPRequest, memberAddress: () -> String?) throws(APIError) {
+        switch access(request.route) {
+        case .everybody, .node, .relay, .joiningNode: return
+        case .metrics: if let route = request.route, case .handler(.metrics) = routes[route].action { return }
+        case .permitted, .administrator, .etcd: break
+        }
+        try origins.checkHost(of: request, memberAddress: memberAddress)
+    }
 
     // MARK: What has no route
 

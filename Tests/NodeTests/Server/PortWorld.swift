@@ -145,6 +145,7 @@ final class StubReplica: ReplicaAccess {
     var stateMachine = StateMachine()
     var isClosed: Bool { stateMachine.isClosed }
     var tokenStanding = TokenStanding.current
+    var memberAddress = "listed.example.com:7001"
     private(set) var events: [AuditEvent] = []
     var standing = ReplicaStanding()
     var corruptionReason: String?

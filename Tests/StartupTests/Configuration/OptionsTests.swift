@@ -19,7 +19,7 @@ import Tiers
         #expect(options.client?.transport == .streamableHTTP)
         #expect(!options.servesStdio)
         #expect(options.stdioSessionLog == nil)
-        #expect(options.sessionDBPath == "/tmp/mcp-v8-sessions")
+        #expect(options.dataRoot.path == "/tmp/mcp-v8-sessions")
         #expect(options.maxValueSize == 1 << 20)
         #expect(options.segmentSize == 64 << 20)
         #expect(options.maxConnections == nil)
@@ -233,15 +233,27 @@ import Tiers
             "--cluster-port 4 --http-port 1 --peers b:4 --auto-join --replace-after 1m --expire-learners-after Never")
         let healing = set.replicaSettings.healing
         #expect(healing.replacementMilliseconds == 60_000 && healing.learnerExpiryMilliseconds == nil)
-        #expect(healing.joinsPeers && set.formation(Identity(nodeID: "a", instance: .none)).needsEverybody)
+        #expect(healing.joinsPeers)
     }
 
     @Test(.slow, arguments: ["replace-after", "expire-learners-after", "purge-after", "archive-after"])
-    func aLongDelayWithoutAUnitDrawsAWarning(flag: String) throws {
-        let warning = "--\(flag) 86400 has no unit, so it means milliseconds: write 86400ms, or 86400s for seconds"
-        #expect(try options("--http-port 1 --\(flag) 86400").warnings == [warning])
+    func aLongDelayNeedsAUnit(flag: String) throws {
+        let message = "--\(flag) 86400 has no unit: write 86400s for seconds, or use ms, m, h or d"
+        #expect(parse("--http-port 1 --\(flag) 86400") == .refuse(StartFailure(message, status: .usage)))
         #expect(try options("--http-port 1 --archive-after 0 --drain-wait 5000").warnings.isEmpty)
         #expect(try options("--http-port 1 --\(flag) 86400ms").warnings.isEmpty)
+    }
+
+    @Test(arguments: [
+        ("--advertise-addr 127.0.0.1:4", "127.0.0.1"), ("--advertise-addr 127.8.0.3:9", "127.8.0.3"),
+        ("--advertise-addr LocalHost.:4", "127.0.0.1"), ("--advertise-addr [::1]:4", "[::1]"),
+        ("--peers node1@127.0.0.1:4,b@127.0.0.1:5", "127.0.0.1"), ("--node-id localhost", "127.0.0.1"),
+        ("--advertise-addr 127.0.0.1:4 --cluster-host 0.0.0.0", "0.0.0.0"), ("--advertise-addr 10.0.0.1:4", "0.0.0.0"),
+        ("--advertise-addr a.localhost:4", "0.0.0.0"), ("--advertise-addr 127.example.com:4", "0.0.0.0"),
+    ])
+    func aLoopbackAddressBindsLoopback(flags: String, host: String) throws {
+        let cluster = try options("--cluster-port 4 --http-port 1 \(flags)").cluster
+        #expect(cluster?.listenAddress.description == "\(host):4")
     }
 
     @Test func withoutJoinNobodyIsAsked() throws {
@@ -286,7 +298,7 @@ import Tiers
             return
         }
         #expect(!told.isConfirmed && done.isConfirmed)
-        #expect(done.nodeID == "n3" && done.sessionDBPath == "/data" && done.advertiseAddress?.description == "h:4")
+        #expect(done.nodeID == "n3" && done.dataRoot.path == "/data" && done.advertiseAddress?.description == "h:4")
     }
 
     @Test func aRecoveryHasHelpOfItsOwn() throws {
@@ -315,7 +327,7 @@ import Tiers
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.11.0"))
+        #expect(parse("--version") == .print("raftd 0.12.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {

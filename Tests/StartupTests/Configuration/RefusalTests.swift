@@ -134,8 +134,8 @@ import Tiers
             "--cluster-port 4 --http-port 1 --auto-join",
             "--auto-join needs --peers: list the cluster's first members in it"),
         Refusal(
-            "--http-port 1 --replace-after 60",
-            "--replace-after 60 is out of range: give 1000 to 315360000000 milliseconds"),
+            "--http-port 1 --replace-after 60ms",
+            "--replace-after 60ms is out of range: give 1000 to 315360000000 milliseconds"),
         Refusal("--http-port 1 --session-id s", sessionRule),
         Refusal("--sse-port 1 --session-id s", sessionRule),
         Refusal("--cluster-port 4 --metadata-only --session-id s", sessionRule),
@@ -151,7 +151,7 @@ import Tiers
             "--cluster-port 4 --http-port 1 --join=''",
             "--join '' is not an address: give host:port, such as node2:4000 or [::1]:4000"),
         Refusal(
-            "--http-port 1 --max-state-size 0", "--max-state-size 0 is out of range: give 1 to \(UInt64.max)"),
+            "--http-port 1 --max-state-size 0", "--max-state-size 0 is out of range: give 1MiB to \(UInt64.max)"),
         Refusal(
             "recover --node-id n",
             "recover needs --force-single: it creates a single-node cluster from this node's data "

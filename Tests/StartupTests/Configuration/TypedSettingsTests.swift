@@ -15,9 +15,9 @@ import Tiers
     @Test(.slow, arguments: ["/home/a/d\r", "/home/a/d\r\n", " /home/a/d ", "\"/home/a/d\"\r", "~/d", "'~/d'"])
     func aDataPathIsCleanedUnlessItHasData(_ value: String) throws {
         let fresh = try dataOptions(value)
-        #expect(fresh.sessionDBPath == "/home/a/d" && fresh.warnings.isEmpty)
+        #expect(fresh.dataRoot.path == "/home/a/d" && fresh.warnings.isEmpty)
         let old = try dataOptions(value, files: ["\(value)/sessions/FORMAT": ""])
-        #expect(old.sessionDBPath == value)
+        #expect(old.dataRoot.path == value)
         #expect(old.warnings.contains { $0.contains("move the directory to /home/a/d") })
     }
 
@@ -25,7 +25,7 @@ import Tiers
     func anUnexpandedDataPathIsRejectedUnlessItHasData(_ value: String) throws {
         let launch = parse("--http-port 1 --session-db-path \(value)")
         #expect("\(launch)".contains("was not expanded"))
-        #expect(try dataOptions(value, files: ["\(value)/cluster-node1/FORMAT": ""]).sessionDBPath == value)
+        #expect(try dataOptions(value, files: ["\(value)/cluster-node1/FORMAT": ""]).dataRoot.path == value)
     }
 
     @Test func carriageReturnsAreDropped() throws {
@@ -45,8 +45,8 @@ import Tiers
     }
 
     @Test func dataDirIsAnAlias() throws {
-        #expect(try options("--http-port 1 --data-dir /d").sessionDBPath == "/d")
-        #expect(try options("--http-port 1 --config c", files: ["c": #"{"data-dir": "/d"}"#]).sessionDBPath == "/d")
+        #expect(try options("--http-port 1 --data-dir /d").dataRoot.path == "/d")
+        #expect(try options("--http-port 1 --config c", files: ["c": #"{"data-dir": "/d"}"#]).dataRoot.path == "/d")
     }
 
     @Test func aSessionNameStaysLiteral() throws {
@@ -57,15 +57,15 @@ import Tiers
     @Test(arguments: [
         ("RAFTD_HTTP_CRET", FlagName.httpCert), ("RAFTD_SESION_DB_PATH", .sessionDBPath), ("raftd_node_id", .nodeID),
         ("RAFTD_DATA_PATH", .sessionDBPath), ("\u{FEFF}RAFTD_CONFIG", .config), ("RAFTD_CLUSTER-CA", .clusterCA),
+        ("RAFTD_REQUIRE_TOKEN", .requireTokens),
     ])
-    func aMisspelledVariableNamesItsFlag(_ name: String, _ flag: FlagName) throws {
-        let found = try options("--http-port 1", environment: [name: "x"]).unknownVariables
-        #expect(found.map(\.intended) == [flag] && found.allSatisfy(\.isCritical))
+    func aMisspelledVariableIsRejectedAndNamesItsFlag(_ name: String, _ flag: FlagName) {
+        #expect("\(parse("--http-port 1", environment: [name: "x"]))".contains("did you mean \(flag.environmentName)?"))
     }
 
     @Test func aVariableWhoseFlagIsSetOnlyWarns() throws {
         let read = try options("--http-port 1 --session-db-path /d", environment: ["RAFTD_DATA_PATH": "/d"])
-        #expect(read.unknownVariables.map(\.isCritical) == [false] && read.warnings.count == 1)
+        #expect(read.unknownVariables.map(\.intended) == [nil] && read.warnings.count == 1)
     }
 
     @Test(arguments: ["RAFTD_CLUSTER_ID", "RAFTD_NODE_IP", "RAFTD_CLIENT_ID", "RAFTD_VERSION", "RAFTD_HOME"])

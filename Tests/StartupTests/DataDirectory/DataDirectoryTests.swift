@@ -56,10 +56,11 @@ import Testing
     }
 
     @Test func aMemberHasADirectoryByItsID() throws {
-        #expect(DataDirectory.path(for: try member()) == folder.at("db/cluster-n1"))
-        #expect(DataDirectory.path(for: try member("/x//")) == "/x/cluster-n1")
-        #expect(DataDirectory.path(for: try member("/")) == "/cluster-n1")
-        #expect(DataDirectory.path(for: try member("x")) == "x/cluster-n1")
+        #expect(try member().directoryName == "cluster-n1")
+        #expect(try member().dataRoot.find("cluster-n1") == folder.at("db/cluster-n1"))
+        #expect(try member("/x//").dataRoot.find("cluster-n1") == "/x/cluster-n1")
+        #expect(try member("/").dataRoot.find("cluster-n1") == "/cluster-n1")
+        #expect(try member("x").dataRoot.find("cluster-n1") == "x/cluster-n1")
     }
 
     @Test func whoHoldsItIsNamed() throws {

@@ -3,7 +3,7 @@ import Raft
 // Executes the decisions of `Enrollment` and `Reminders`.
 extension Replica {
     /// The address at which the members reach this node.
-    var memberAddress: String {
+    public var memberAddress: String {
         raft.configuration.member(of: identity.instance).map(addressBook.address) ?? discovery.address
     }
 

@@ -19,18 +19,25 @@ public struct ClusterOptions: Sendable, Equatable {
     /// - Throws: for an invalid port, host, advertised address or peer, even without `--cluster-port`.
     init?(_ settings: Settings, nodeID: String) throws(StartFailure) {
         let port = try settings.port(.clusterPort, lowest: 1)
-        let listenAddress = try settings.listenAddress(
-            .clusterHost, fallback: Options.Default.clusterHost, port: port ?? 0)
         let explicit = try settings.address(.advertiseAddress)
         let listed = try PeerList(settings, nodeID: nodeID)
         let joinsAsLearner = try settings.isOn(.joinAsLearner)
         let target = try settings.address(.join)
+        let advertised = explicit ?? listed.ownAddress
+        let listenAddress = try settings.listenAddress(
+            .clusterHost, fallback: Self.defaultHost(advertising: advertised?.host ?? nodeID), port: port ?? 0)
         guard let port else { return nil }
         self.listenAddress = listenAddress
-        advertiseAddress = explicit ?? listed.ownAddress ?? HostPort(host: nodeID, port: port)
+        advertiseAddress = advertised ?? HostPort(host: nodeID, port: port)
         isAdvertiseAddressExplicit = explicit != nil
         peers = try listed.others(than: advertiseAddress)
         join = target.map { JoinOptions(target: $0, asLearner: joinsAsLearner) }
+    }
+
+    /// No other machine can use a loopback address. A host name does not count, since it may resolve differently there.
+    private static func defaultHost(advertising host: String) -> String {
+        let isLoopback = Host.canonical(host) == "localhost" || SocketAddress(ip: host, port: 0)?.isLoopback == true
+        return isLoopback ? Host.canonical(host) : "0.0.0.0"
     }
 
     /// Checks `--join`. It may name this node if there are peers, so that all nodes can have the same command line.

@@ -64,7 +64,7 @@ enum FlagName: String, CaseIterable, Sendable {
 
     static var dataDirectoryHelp: ArgumentHelp {
         ArgumentHelp(
-            "The data directory. Its environment variable is \(sessionDBPath.environmentName), or \(dataDirectoryVariable). (default: \(Options.Default.sessionDBPath))",
+            "The data directory. Its environment variable is \(sessionDBPath.environmentName), or \(dataDirectoryVariable). (default: ~/\(DataRoot.stateFolder), with links in \(DataRoot.defaultPath))",
             valueName: "dir")
     }
 

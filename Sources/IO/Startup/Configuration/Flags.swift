@@ -21,8 +21,8 @@ struct DaemonFlags: SettingsCommand {
             Every flag can also be set in the environment (RAFTD_HTTP_PORT for --http-port) or, by name, in the JSON \
             object of a --config file. The command line overrides the environment, which overrides the file.
 
-            Sizes are in bytes, or take the unit KiB, MiB or GiB. Durations are in milliseconds, or take the unit ms, \
-            s, m, h or d.
+            Sizes are in bytes, or take the unit KiB, MiB or GiB. Durations take the unit ms, s, m, h or d. For those \
+            shown as <ms>, a plain number means milliseconds.
             """,
         version: "raftd \(Version.current)"
     )
@@ -121,7 +121,7 @@ struct ClusterFlags: ParsableArguments {
 
     @Option(
         help:
-            "The initial members of a new cluster, as comma-separated id@host:port or host:port. All nodes can use the same list.",
+            "The initial members of a new cluster, as comma-separated id@host:port or host:port. All nodes can use the same list. The cluster forms once all of them run.",
         value: "list")
     var peers: [String] = []
 
@@ -133,7 +133,7 @@ struct ClusterFlags: ParsableArguments {
     @Flag(help: "Join as a non-voting learner that is not promoted.")
     var joinAsLearner = false
 
-    @Flag(help: "With an empty data directory, join the cluster of --peers. A new cluster then needs all of them.")
+    @Flag(help: "With an empty data directory, join the cluster of --peers, if they have one.")
     var autoJoin: Bool = false
 
     @Option(
@@ -148,7 +148,10 @@ struct ClusterFlags: ParsableArguments {
         help: "The cluster address advertised to other nodes. (default: {node-id}:{cluster-port})", value: "host:port")
     var advertiseAddr: String?
 
-    @Option(help: "The IP address that the cluster port listens on. (default: 0.0.0.0)", value: "ip")
+    @Option(
+        help:
+            "The IP address that the cluster port listens on. (default: the advertised one if that is loopback, else 0.0.0.0)",
+        value: "ip")
     var clusterHost: String?
 
     @Flag(help: "Run a cluster node without a client port.")
@@ -181,7 +184,8 @@ struct ClientFlags: ParsableArguments {
     var maxConnections: String?
 
     @Option(
-        help: "Additional host names by which browsers may reach this node, comma-separated. * allows any.",
+        help:
+            "Additional host names of this node, for browsers and for a port without TLS or tokens, comma-separated. * allows any.",
         value: "list")
     var allowedHosts: [String] = []
 
@@ -236,7 +240,8 @@ struct StorageFlags: ParsableArguments {
     var segmentSize: String?
 
     @Option(
-        help: "The maximum size of the state. Writes beyond it get 507 on every member. (default: a quarter of memory)",
+        help:
+            "The maximum size of the state, 1MiB or more. Writes beyond it get 507 on every member. (default: a quarter of memory)",
         value: "size")
     var maxStateSize: String?
 
@@ -265,7 +270,7 @@ struct StorageFlags: ParsableArguments {
 
     @Option(
         help:
-            "Erase deleted data from all files and histories within this time, 1m or more. A third of it remains as history. (default: 30d, and the histories are not shortened)",
+            "Erase deleted data from all files and histories within this time, 1m or more. A third of it remains as history. (default: 30d)",
         value: "time")
     var purgeAfter: String?
 

@@ -40,11 +40,12 @@ extension Options {
             }
             return .print(command.fullMessage(for: error, columns: 100))
         }
+        if let repeated = RepeatedOptions.warnings(in: words, of: command).first {
+            return .refuse(StartFailure(repeated, status: .usage))
+        }
         do throws(StartFailure) {
             let given: [FlagName: String] = FlagName.allCases.reduce(into: [:]) { $0[$1] = flags.given($1) }
-            var settings: Settings = try Settings(commandLine: given, surroundings)
-            settings.commandLineWarnings = RepeatedOptions.warnings(in: words, of: command)
-            return try flags.launch(settings)
+            return try flags.launch(Settings(commandLine: given, surroundings))
         } catch {
             return .refuse(error)
         }

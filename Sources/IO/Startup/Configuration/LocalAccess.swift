@@ -20,8 +20,8 @@ public struct LocalAccess {
             commandLine: [.config: configurationPath], .ofThisProcess(readFile: ConfigurationFile.read))
         let nodeID = try Options.nodeID(settings)
         let cluster = try ClusterOptions(settings, nodeID: nodeID)
-        let data = try settings.dataPath(nodeID: nodeID, isMember: cluster != nil).path
-        let directory = NodeDirectory.path(sessionDBPath: data, memberID: cluster == nil ? nil : nodeID)
+        let data = try settings.dataPath(nodeID: nodeID, isMember: cluster != nil).root
+        let directory = try data.find(NodeDirectory.name(memberID: cluster == nil ? nil : nodeID))
         operatorToken = "\(directory)/\(NodeDirectory.operatorToken)"
         clusterAuthority = try settings.path(.clusterCA)
         let certificate = try settings.paths(.httpCert)

@@ -11,16 +11,12 @@ extension Options {
     /// The default values and the limits of options.
     enum Default {
         static let nodeID = "node1"
-        static let sessionDBPath = "/tmp/mcp-v8-sessions"
         static let httpHost = "127.0.0.1"
-        static let clusterHost = "0.0.0.0"
         static let maxValueSize: UInt64 = 1 << 20
         static let maxAppendSize: UInt64 = UInt64(SessionWrite.defaultMaximumBytes)
         static let maxHeapSize: UInt64 = 1 << 30
         static let segmentSize: UInt64 = 64 << 20
         static let snapshotEntries: UInt64 = 100_000
-        /// The least value of `--max-state-size`; a smaller one is raised to it.
-        static let leastStateSize: UInt64 = 1 << 20
     }
 
     /// The bytes that a write needs in the log besides its value: key, preconditions, idempotency key, record and segment header.
@@ -38,17 +34,15 @@ extension Options {
         maxContentsSize = try settings.size(.maxContentsSize, in: 1...UInt64.max)
         sweepMilliseconds = try settings.milliseconds(.sweepInterval, in: 100...604_800_000)
         archives = settings[.archiveAfter]?.text.lowercased() != "never"
-        archiveMilliseconds = archives ? try settings.milliseconds(.archiveAfter, in: 0...3650 * 86_400_000) : nil
-        purgeMilliseconds = try settings.milliseconds(.purgeAfter, in: 60_000...3650 * 86_400_000)
+        archiveMilliseconds = archives ? try settings.delay(.archiveAfter, in: 0...3650 * 86_400_000) : nil
+        purgeMilliseconds = try settings.delay(.purgeAfter, in: 60_000...3650 * 86_400_000)
         maxSessionSize = try settings.size(.maxSessionSize, in: 1024...UInt64.max)
         segmentSize = try settings.size(.segmentSize, in: 128 << 10...1 << 30) ?? Default.segmentSize
         maxAppendSize = Int(
             try settings.size(.maxAppendSize, in: 1...largestValue)
                 ?? min(Default.maxAppendSize, segmentSize - Self.writeOverhead))
         snapshotEntries = try settings.number(.snapshotEntries, in: 1...UInt64.max) ?? Default.snapshotEntries
-        let stateSize = try settings.size(.maxStateSize, in: 1...UInt64.max)
-        maxStateSize = stateSize.map { max($0, Default.leastStateSize) }
-        isStateSizeRaised = stateSize != maxStateSize
+        maxStateSize = try settings.size(.maxStateSize, in: (1 << 20)...UInt64.max)
         maxHistorySize = try settings.size(.maxHistorySize, in: (64 << 10)...(256 << 30))
         maxFormat = try Self.maxFormat(settings)
         maxTxnOperations =
@@ -69,11 +63,10 @@ extension Options {
         logLevel = try settings.choice(.logLevel, synonyms: ["warn": .warning]) ?? .info
         logFormat = try settings.choice(.logFormat) ?? .text
         let data = try settings.dataPath(nodeID: nodeID, isMember: settings[.clusterPort] != nil)
-        sessionDBPath = data.path
+        dataRoot = data.root
         configurationPath = try settings.path(.config)
-        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self) + settings.unitWarnings
-        commandLineWarnings = settings.commandLineWarnings
-        unknownVariables = settings.unknownVariables
+        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self)
+        unknownVariables = try settings.unknownVariables()
 
         cluster = try ClusterOptions(settings, nodeID: nodeID)
         stdioSessionLog = try Self.sessionLog(settings)
@@ -112,7 +105,7 @@ extension Options {
     private static func healingSettings(_ settings: Settings) throws(StartFailure) -> HealingSettings {
         func delay(_ flag: FlagName, atLeast least: UInt64) throws(StartFailure) -> UInt64? {
             guard settings[flag]?.text.lowercased() != "never" else { return nil }
-            return try settings.milliseconds(flag, in: least...3650 * 86_400_000)
+            return try settings.delay(flag, in: least...3650 * 86_400_000)
         }
         var healing: HealingSettings = HealingSettings()
         healing.replacementMilliseconds = try delay(.replaceAfter, atLeast: 1_000)

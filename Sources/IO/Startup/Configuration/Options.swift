@@ -3,6 +3,7 @@ public import Logging
 public import Raft
 public import Reactor
 import Replica
+import Storage
 
 /// The validated configuration of a node. Times are in milliseconds, sizes in bytes.
 public struct Options: Sendable, Equatable {
@@ -14,7 +15,7 @@ public struct Options: Sendable, Equatable {
     /// The session log of MCP calls on stdin that name none.
     public let stdioSessionLog: [UInt8]?
 
-    let sessionDBPath: String
+    let dataRoot: DataRoot
     let configurationPath: String?
     public let maxValueSize: Int
     public let maxAppendSize: Int
@@ -38,8 +39,6 @@ public struct Options: Sendable, Equatable {
     public let snapshotEntries: UInt64
     /// Nil for the default, a quarter of the memory (`Memory`).
     public let maxStateSize: UInt64?
-    /// True if the given limit was smaller than the least one.
-    let isStateSizeRaised: Bool
     /// Nil for the default, which follows from the limit of the state.
     let maxHistorySize: UInt64?
     /// `--max-format`; the newest format by default.
@@ -60,7 +59,7 @@ public struct Options: Sendable, Equatable {
     /// `--drain-wait`
     public let drainWaitMilliseconds: UInt64
 
-    /// Further host names of this node that browsers may use.
+    /// Further host names of this node.
     public let allowedHosts: AllowList
     /// The origins whose web pages may call this node.
     public let allowedOrigins: AllowList
@@ -69,7 +68,6 @@ public struct Options: Sendable, Equatable {
 
     /// About values that are taken literally, though they look mistyped.
     let literalWarnings: [String]
-    let commandLineWarnings: [String]
     let unknownVariables: [UnknownVariable]
 
     /// The only option that can change while the node runs.
@@ -78,6 +76,9 @@ public struct Options: Sendable, Equatable {
 
     /// True for a standalone node without a port, whose only client is on stdin and stdout.
     public var servesStdio: Bool { cluster == nil && client == nil }
+
+    /// The name of the node's directory in the ``DataRoot``.
+    var directoryName: String { NodeDirectory.name(memberID: cluster.map { _ in nodeID }) }
 
     /// The format of a new data directory. A joining node leaves the last step to its cluster, which may hold the format.
     var initialFormat: FormatFile.LogContents { cluster?.join == nil ? maxFormat : min(maxFormat, .previous) }
@@ -91,9 +92,7 @@ public struct Options: Sendable, Equatable {
             ("client", client?.listenAddress, security.clientCertificate != nil, "--http-cert"),
             ("cluster", cluster?.listenAddress, security.clusterAuthority != nil, "--cluster-ca"),
         ]
-        let raised = isStateSizeRaised ? ["--max-state-size is less than 1MiB; using 1MiB"] : []
-        let ignored: [String] = commandLineWarnings + unknownVariables.map(\.description)
-        return ignored + literalWarnings + raised
+        return unknownVariables.map(\.description) + literalWarnings
             + ports.compactMap { port, address, hasTLS, flag in
                 guard let address, !address.isLoopback, !hasTLS else { return nil }
                 return

@@ -3,22 +3,19 @@ import HTTP
 
 /// The validated options of `raftd recover --force-single`.
 public struct RecoverOptions: Sendable, Equatable {
-    let sessionDBPath: String
+    let dataRoot: DataRoot
     let nodeID: String
     /// The node's new cluster address; nil keeps the old one.
     let advertiseAddress: HostPort?
     /// False for a dry run, which only reports what would change.
     let isConfirmed: Bool
-    /// Warnings about the command line, one line each.
-    public let warnings: [String]
 
     /// - Throws: for an invalid value, or without `--force-single`.
     init(_ settings: Settings, _ flags: RecoverFlags) throws(StartFailure) {
         nodeID = try Options.nodeID(settings)
-        sessionDBPath = try settings.dataPath(nodeID: nodeID, isMember: true).path
+        dataRoot = try settings.dataPath(nodeID: nodeID, isMember: true).root
         advertiseAddress = try settings.address(.advertiseAddress)
         isConfirmed = flags.yes
-        warnings = settings.commandLineWarnings
         guard flags.forceSingle else {
             throw StartFailure(
                 "recover needs --force-single: it creates a single-node cluster from this node's data after the majority is permanently lost",

@@ -19,7 +19,7 @@ public enum RepeatedOptions {
             // As bytes, since strings are equal even if their Unicode normalization differs.
             guard Set(uses.map { Array($0.value.utf8) }).count > 1 else { return nil }
             let name: String = Set(uses.map(\.name)).sorted().joined(separator: " or ")
-            return "\(name) is given \(uses.count) times, but only its last value is used: give it once"
+            return "\(name) is given \(uses.count) times, with different values: give it once"
         }
     }
 

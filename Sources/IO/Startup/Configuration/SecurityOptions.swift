@@ -24,6 +24,11 @@ public struct SecurityOptions: Sendable, Equatable {
     /// True if any port has TLS.
     public var usesTLS: Bool { clusterAuthority != nil || clientCertificate != nil }
 
+    /// True if that port, or else the cluster port, accepts only TLS.
+    public func hasTLS(onClientPort: Bool) -> Bool {
+        onClientPort ? clientCertificate != nil : clusterAuthority != nil && !isInsecure
+    }
+
     /// - Throws: for a certificate without an authority.
     init(_ settings: Settings) throws(StartFailure) {
         clusterAuthority = try settings.path(.clusterCA)

@@ -19,34 +19,25 @@ extension Settings {
     }
 
     /// The data directory, and a warning if it may not be the intended one.
-    typealias DataPath = (path: String, warning: String?)
+    typealias DataPath = (root: DataRoot, warning: String?)
 
-    /// Releases before 0.6 ignored `RAFTD_DATA_DIR`. So that an upgraded node keeps its data, that variable yields to
-    /// `--session-db-path` from any source, and to this node's data in the default directory.
-    /// - Throws: also if both directories have data, since either may be the current one.
+    /// `RAFTD_DATA_DIR` yields to `--session-db-path` from any source.
+    /// - Throws: also if that variable would hide data under the default path, where a release that ignored it has stored.
     func dataPath(nodeID: String, isMember: Bool) throws(StartFailure) -> DataPath {
         if let setting = self[.sessionDBPath] {
             let data: DataPath = try dataPath(setting, nodeID: nodeID)
             guard let alias = dataAlias, alias.text != setting.text else { return data }
-            return (data.path, data.warning ?? "\(alias.description) is ignored: \(setting.description) overrides it")
+            return (data.root, data.warning ?? "\(alias.description) is ignored: \(setting.description) overrides it")
         }
-        let fallback: String = Options.Default.sessionDBPath
-        guard let alias = dataAlias else { return (fallback, nil) }
-        func directory(in parent: String) -> String {
-            NodeDirectory.path(sessionDBPath: parent, memberID: isMember ? nodeID : nil)
-        }
-        func hasData(_ path: String) -> Bool {
-            ["\(path)/\(FormatFile.path)", NodeDirectory.recoveringPath(of: path)].contains(where: surroundings.exists)
-        }
-        let old: String = directory(in: fallback)
-        let new: String = directory(in: expanded(alias.text))
-        guard old != new, hasData(old) else { return try dataPath(alias, nodeID: nodeID) }
-        guard !hasData(new) else {
-            throw alias.refusal("and the default \(fallback) both have data of this node: choose one with --data-dir")
-        }
-        let advice: String = "stop the node, and move that directory to \(Printable.text(new))"
-        return (fallback, "\(alias.description) is ignored, since this node has data in \(old): \(advice)")
+        guard let alias = dataAlias else { return (root(DataRoot.defaultPath), nil) }
+        let data: DataPath = try dataPath(alias, nodeID: nodeID)
+        let old: String = NodeDirectory.path(sessionDBPath: DataRoot.defaultPath, memberID: isMember ? nodeID : nil)
+        guard !data.root.isDefault, [old, NodeDirectory.recoveringPath(of: old)].contains(where: surroundings.hasData)
+        else { return data }
+        throw alias.refusal("would hide this node's data in \(old): move that directory there, or unset the variable")
     }
+
+    private func root(_ path: String) -> DataRoot { DataRoot(path, home: surroundings.home) }
 
     /// `RAFTD_DATA_DIR`; nil if it is absent or empty.
     private var dataAlias: Setting? {
@@ -64,14 +55,14 @@ extension Settings {
         }
         let path = expanded(setting.text)
         let isUnexpanded = ["~", "$", "%"].contains { path.hasPrefix($0) } || path.dropFirst().hasPrefix(":\\")
-        guard path != setting.literal || isUnexpanded else { return (path, nil) }
+        guard path != setting.literal || isUnexpanded else { return (root(path), nil) }
         let hasData = [nodeID, nil].contains { memberID in
             surroundings.exists("\(setting.literal)/\(NodeDirectory.name(memberID: memberID))/\(FormatFile.path)")
         }
         if hasData {
             let target = isUnexpanded ? "an absolute path, and set that" : Printable.text(path)
             return (
-                setting.literal,
+                root(setting.literal),
                 """
                 the data is in a directory literally named \(Printable.text(setting.literal)), which is still used: \
                 stop the node, and move the directory to \(target)
@@ -81,7 +72,7 @@ extension Settings {
         guard !isUnexpanded else {
             throw setting.refusal("was not expanded by a shell: give an absolute path, or put ./ before a literal name")
         }
-        return (path, nil)
+        return (root(path), nil)
     }
 
     private func expanded(_ path: String) -> String { SavedText.path(path) { surroundings.variable("HOME") } }

@@ -7,8 +7,6 @@ import Reactor
 /// The value of each flag. The command line takes precedence over the environment, and that over the file.
 struct Settings {
     let surroundings: Surroundings
-    /// See ``RepeatedOptions``.
-    var commandLineWarnings: [String] = []
     private var values: [FlagName: Setting] = [:]
 
     /// An empty variable counts as absent.
@@ -32,7 +30,12 @@ struct Settings {
         }
     }
 
-    var unknownVariables: [UnknownVariable] { UnknownVariable.all(in: surroundings) { values[$0] != nil } }
+    /// - Throws: if one of them is a misspelling of a setting that nothing else provides.
+    func unknownVariables() throws(StartFailure) -> [UnknownVariable] {
+        let variables: [UnknownVariable] = UnknownVariable.all(in: surroundings) { values[$0] != nil }
+        guard let misspelled = variables.first(where: { $0.intended != nil }) else { return variables }
+        throw StartFailure(misspelled.description, status: .usage)
+    }
 
     /// The setting of a flag; nil if the default applies.
     subscript(flag: FlagName) -> Setting? { values[flag] }
@@ -126,13 +129,12 @@ extension Settings {
         return milliseconds
     }
 
-    /// Warnings for long delays without a unit, which the HTTP API and `raftctl` would read as seconds.
-    var unitWarnings: [String] {
-        [FlagName.replaceAfter, .expireLearnersAfter, .purgeAfter, .archiveAfter].compactMap { flag in
-            guard let setting = self[flag], let count = Decimal.number(setting.text), count > 0 else { return nil }
-            return
-                "\(setting.description) has no unit, so it means milliseconds: write \(count)ms, or \(count)s for seconds"
+    /// A long duration within `range`, in milliseconds. It needs a unit, since the API and `raftctl` would assume seconds.
+    func delay(_ flag: FlagName, in range: ClosedRange<UInt64>) throws(StartFailure) -> UInt64? {
+        if let setting = self[flag], let count = Decimal.number(setting.text), count > 0 {
+            throw setting.refusal("has no unit: write \(count)s for seconds, or use ms, m, h or d")
         }
+        return try milliseconds(flag, in: range)
     }
 
     func port(_ flag: FlagName, lowest: UInt64) throws(StartFailure) -> UInt16? {

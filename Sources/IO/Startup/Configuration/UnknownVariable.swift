@@ -12,24 +12,19 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
         "DATA": .sessionDBPath, "DATA_DIR": .sessionDBPath, "DATA_PATH": .sessionDBPath, "DB_PATH": .sessionDBPath,
         "CONFIG_FILE": .config, "TLS_CERT": .httpCert, "HTTPS_CERT": .httpCert,
     ]
-    /// Without these a node uses another data directory, or has no TLS.
-    private static let critical: Set<FlagName> = [
-        .sessionDBPath, .nodeID, .clusterPort, .peers, .join, .config, .clusterCA, .clusterCert, .httpCert, .clientCA,
-    ]
     private static let prefix: String = "RAFTD_"
 
     let name: String
     /// The flag that was probably meant, if nothing else sets it.
     let intended: FlagName?
 
-    /// True if ignoring it would put the data elsewhere, or leave a port without TLS.
-    var isCritical: Bool { intended.map(UnknownVariable.critical.contains) ?? false }
-
     /// Never has the value, which may be a secret.
     var description: String {
-        let advice = intended.map { "did you mean \($0.environmentName)?" } ?? "raftd --help lists the settings"
+        let advice =
+            intended.map { ": did you mean \($0.environmentName)? Correct or unset it" }
+            ?? " and is ignored: raftd --help lists the settings"
         let shown = name.unicodeScalars.first == "\u{FEFF}" ? "\(name.dropFirst()) after a byte order mark" : nil
-        return "the variable \(shown ?? Printable.text(name)) is not a setting and is ignored: \(advice)"
+        return "the variable \(shown ?? Printable.text(name)) is not a setting\(advice)"
     }
 
     /// - Parameter isSet: tells whether a flag has a value from any source.

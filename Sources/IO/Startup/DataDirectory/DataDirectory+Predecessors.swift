@@ -10,16 +10,15 @@ extension DataDirectory {
     /// A cluster whose members all lie there has been stopped as a whole, as after an experiment, and does not count.
     public func predecessors(for options: Options) -> [Predecessor] {
         guard let cluster = options.cluster else { return [] }
-        let parent = PrivateFolder.parent(of: path)
-        // discarded: a folder that cannot be listed has no known predecessor
-        let names = (try? FileDirectoryImage(directory: parent).names(in: "")) ?? []
+        let entries = options.dataRoot.entries
         func isUnused(_ nodeID: String?) -> Bool {
-            let name = NodeDirectory.name(memberID: nodeID)
-            return names.contains(name) && !DirectoryLock.isHeld(directory: "\(parent)/\(name)")
+            entries.contains {
+                $0.name == NodeDirectory.name(memberID: nodeID) && !DirectoryLock.isHeld(directory: $0.path)
+            }
         }
         let ports = [cluster.listenAddress.port, cluster.advertiseAddress.port]
-        return names.compactMap { name in
-            guard let member = Predecessor(in: FileDirectoryImage(directory: "\(parent)/\(name)")),
+        return entries.compactMap { name, path in
+            guard let member = Predecessor(in: FileDirectoryImage(directory: path)),
                 member.nodeID != options.nodeID, name == NodeDirectory.name(memberID: member.nodeID),
                 let port = HostPort(member.address)?.port, ports.contains(port), isUnused(member.nodeID),
                 !member.peers.map(\.nodeID).allSatisfy(isUnused)

@@ -1,9 +1,10 @@
+import Glibc
 public import Raft
 public import Storage
 
 /// The locked data directory of this process, with a valid `FORMAT`. It stays locked for the lifetime of this object.
 public final class DataDirectory {
-    /// `{session-db-path}/cluster-{node-id}` or `{session-db-path}/sessions`.
+    /// `cluster-{node-id}` or `sessions` in the ``DataRoot``.
     public let path: String
     /// The directory that the path led to at the start.
     public let root: OpenFile
@@ -20,39 +21,27 @@ public final class DataDirectory {
 
     private let lock: DirectoryLock
 
-    /// The path of the data directory.
-    static func path(for options: Options) -> String {
-        NodeDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.cluster.map { _ in options.nodeID })
-    }
-
     /// Creates the directory if necessary, locks it, and reads or writes its `FORMAT`.
     /// - Parameter lockWaitMilliseconds: nil for the default of the mode.
     /// - Throws: exit 65 for damage, 1 for everything else.
     public init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
-        path = Self.path(for: options)
-        try Self.checkRecovery(of: path)
-        record = options.configurationPath.map(MachineRecord.init).flatMap { $0.exists ? $0 : nil }
-        // A node that has run with the misspelling before keeps running, with a warning.
-        if let variable = options.unknownVariables.first(where: \.isCritical), try !Self.hasData(at: path) {
-            throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)
-        }
-        // discarded: `DataFolder` explains a path that cannot be examined
-        if (try? Self.hasData(at: path)) == false {
-            try Self.checkNesting(of: path)
-            try PendingRestore.check(beside: path, options)
-        }
-        let folder = try DataFolder(making: path)
-        root = folder.root
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
-        let usualWait: UInt64 = isMember ? 100 : 5000
+        let lockWait: UInt64 = lockWaitMilliseconds ?? (isMember ? 100 : 5000)
+        path = try options.dataRoot.settle(options.directoryName, lockWaitMilliseconds: lockWait)
+        let neighbours: [String] = try Self.check(path, options)
+        record = options.configurationPath.map(MachineRecord.init).flatMap { $0.exists ? $0 : nil }
+        let folder = try DataFolder(making: path)
+        root = folder.root
         let alternative =
             isMember
             ? "give this node its own --node-id"
             : "share one node over HTTP: start a single raftd --http-port PORT and point clients at http://HOST:PORT/mcp"
         lock = try DirectoryLock.atStart(
-            directory: path, root: folder.root, waitMilliseconds: lockWaitMilliseconds ?? usualWait,
+            directory: path, root: folder.root, waitMilliseconds: lockWait,
             remedy: "stop it, or \(alternative)")
+        // discarded: this lock only keeps systemd-tmpfiles away, which skips a locked directory
+        _ = flock(root.descriptor, LOCK_SH | LOCK_NB)
         let (modes, place) = try DiskFailure.atStart { () throws(DiskFailure) in
             try folder.makeFolders()
             return try (folder.tighten(), folder.placeWarnings())
@@ -60,7 +49,6 @@ public final class DataDirectory {
         isTemporary = !place.isEmpty
         let formatStore = FormatFileStore(directory: path)
         let isNew = try formatStore.isNew()
-        let neighbours = isNew ? NeighbouringData.warnings(beside: path) : []
         let format = try formatStore.format(nodeID: options.nodeID, initial: options.initialFormat)
         servesAnybody = try DiskFailure.atStart { [path] () throws(DiskFailure) in
             try PendingRestore.finish(in: path)
@@ -68,7 +56,24 @@ public final class DataDirectory {
         }
         warnings =
             folder.ownerWarnings + modes + place + neighbours + (servesAnybody ? [OpenDirectory.warning(path)] : [])
+            + [options.dataRoot.link(options.directoryName, to: path)].compactMap(\.self)
         self.format = format
+    }
+
+    /// The checks that precede any change of the directory.
+    /// - Returns: warnings.
+    static func check(_ path: String, _ options: Options) throws(StartFailure) -> [String] {
+        try checkRecovery(of: path)
+        guard access("\(path)/\(CopyFile.path)", F_OK) != 0 else {
+            throw StartFailure(
+                "\(path) is a copy of the directory of a member that was running elsewhere, and its votes could lose acknowledged writes: remove it. To add a node, start it with its own --node-id and --join"
+            )
+        }
+        // discarded: `DataFolder` explains a path that cannot be examined
+        guard (try? hasData(at: path)) == false else { return [] }
+        try checkNesting(of: path)
+        try PendingRestore.check(beside: path, options)
+        return try NeighbouringData.check(beside: path, options)
     }
 
     static func hasData(at path: String) throws(StartFailure) -> Bool {

@@ -12,15 +12,19 @@ import Storage
 /// command completes them; until then no node starts.
 public struct ForcedRecovery {
     private let options: RecoverOptions
+    private let path: String
     /// Prints a line for the operator.
     private let say: (String) -> Void
 
-    public init(options: RecoverOptions, say: @escaping (String) -> Void) {
+    /// A dry run leaves data under the default path where it is.
+    public init(options: RecoverOptions, say: @escaping (String) -> Void) throws(StartFailure) {
+        let name: String = NodeDirectory.name(memberID: options.nodeID)
+        let root: DataRoot = options.dataRoot
+        path = try options.isConfirmed ? root.settle(name, lockWaitMilliseconds: 0) : root.find(name)
         self.options = options
         self.say = say
     }
 
-    private var path: String { NodeDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.nodeID) }
     private var unfinished: String { NodeDirectory.recoveringPath(of: path) }
 
     /// - Throws: if nothing was done: exit 65 for damage, else 1, also for a dry run.

@@ -70,7 +70,7 @@ struct FormatFileStore {
     }
 
     /// - Returns: the files and folders that only exist together with a `FORMAT`.
-    private static func namesOfData(in image: FileDirectoryImage) throws(DiskReadFailure) -> [String] {
+    static func namesOfData(in image: FileDirectoryImage) throws(DiskReadFailure) -> [String] {
         var names = try image.names(in: "").filter { [MetaFile.path, PeersFile.path].contains($0) }
         for folder in [SegmentedLog.directory, SnapshotFile.directory] where try !image.names(in: folder).isEmpty {
             names.append(folder)

@@ -7,7 +7,7 @@ public import Storage
 public struct MachineRecord: Sendable, Equatable {
     public let path: String
     public let exists: Bool
-    /// True once the node has belonged to a cluster.
+    /// True once the node has had data or other members.
     public var wasMember: Bool = false
     /// A token revision at which authentication was enabled; 0 if it is not required.
     public var tokenRevision: LogIndex = 0

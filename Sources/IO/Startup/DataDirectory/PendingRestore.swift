@@ -14,17 +14,15 @@ enum PendingRestore {
         {
             return
         }
-        let parent: String = PrivateFolder.parent(of: path)
-        // discarded: a folder that cannot be listed is reported when the data directory is created
-        for name in (try? PrivateFolder.names(in: parent)) ?? [] {
-            let neighbour: String = Printable.text("\(parent)/\(name)")
+        for (name, directory) in options.dataRoot.entries {
+            let neighbour: String = Printable.text(directory)
             if name.hasPrefix(NodeDirectory.restoringPrefix) {
                 throw StartFailure(
                     "a restore into \(neighbour) has failed or is still running, and this node would start empty: run raftctl restore again, or remove that directory"
                 )
             }
             guard let nodeID = NodeDirectory.memberID(inName: name),
-                access("\(parent)/\(name)/\(NodeDirectory.restoreMarker)", F_OK) == 0
+                access("\(directory)/\(NodeDirectory.restoreMarker)", F_OK) == 0
             else { continue }
             throw StartFailure(
                 """

@@ -4,6 +4,7 @@ import Console
 import EtcdImport
 import Glibc
 import Raft
+import Startup
 import StateMachine
 
 /// `raftctl inspect`: shows the contents of a data directory, offline.
@@ -19,7 +20,7 @@ struct InspectCommand: ParsableCommand {
             """)
 
     @Argument(help: "The directory.", transform: StandardIO.resolved)
-    var dir: String
+    var dir: String = DataRoot.defaultPath
 
     @Option(help: ArgumentHelp("Also show this range of log entries.", valueName: "from..to"))
     var entries: EntryRange?

@@ -1,4 +1,5 @@
 import Raft
+import Startup
 import StateMachine
 import Storage
 
@@ -23,17 +24,23 @@ struct DirectoryInspection {
 
     /// Finds the data directory: `path`, or the only one in it, so that the value of `--session-db-path` works, too.
     private static func find(_ path: String) throws(ToolFailure) -> String {
-        do throws(DiskReadFailure) {
-            let names = try FileDirectoryImage(directory: path).names(in: "")
+        let name = String(path.split(separator: "/").last ?? "")
+        let parent = DataRoot(PrivateFolder.parent(of: String(path.reversed().drop { $0 == "/" }.reversed())))
+        do {
+            // The default path lacks its links after a reboot.
+            let path = parent.isDefault && NodeDirectory.isName(name) ? try parent.find(name) : path
+            let root = DataRoot(path)
+            let names = root.isDefault ? [] : try FileDirectoryImage(directory: path).names(in: "")
             let known = [
                 FormatFile.path, MetaFile.path, PeersFile.path, SegmentedLog.directory, SnapshotFile.directory,
             ]
             if names.contains(where: known.contains) { return path }
-            let nodes = names.filter(NodeDirectory.isName)
-            if nodes.count == 1 { return "\(path)/\(nodes[0])" }
+            let nodes = root.entries.filter { NodeDirectory.isName($0.name) }
+            if nodes.count == 1 { return nodes[0].path }
             let what =
                 nodes.isEmpty
-                ? "not a raftd data directory" : "contains the data of several nodes: \(nodes.joined(separator: ", "))"
+                ? "not a raftd data directory"
+                : "contains the data of several nodes: \(nodes.map(\.path).joined(separator: ", "))"
             throw DiskReadFailure(path: path, reason: what)
         } catch {
             throw ToolFailure("\(error)")

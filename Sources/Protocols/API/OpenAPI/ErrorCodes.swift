@@ -42,8 +42,8 @@ enum ErrorCodes {
         headers_too_large | 431 | The request has too many or too large headers | Send fewer or smaller headers
         heap_too_large | 413 | The contents exceed `--max-heap-size`, or have too many chunks | Split the heap, or \
         raise the option
-        host_not_allowed | 421 | A browser used a host name that the node does not know | Add it to \
-        `--allowed-hosts`
+        host_not_allowed | 421 | The node does not know this host name, and the client is a browser or the port has \
+        neither TLS nor tokens | Add it to `--allowed-hosts`
         idempotency_key_reused | 422 | A different request used this `Idempotency-Key` on this path | Use a new key \
         for each distinct write
         index_mismatch | 412 | The entry would not get `expected_index`. The body has `next_index` | Read the new \
