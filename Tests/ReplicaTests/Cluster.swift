@@ -14,6 +14,15 @@ extension Simulation {
         return simulation
     }
 
+    /// Forms the cluster while one member is down: it stops once the others have heard that it is empty.
+    func form(without place: Int) throws {
+        startAll()
+        let others = nodes.filter { $0.place != place }
+        try wait { others.allSatisfy { $0.replica?.raft.configuration.isEmpty == false } }
+        kill(place)
+        try wait { leader != nil }
+    }
+
     /// For the message of a failed expectation: the seed and what went wrong.
     var troubles: String { "seed \(seed): \(violation?.description ?? states)" }
 

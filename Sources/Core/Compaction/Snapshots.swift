@@ -22,8 +22,12 @@ public struct Snapshots {
 
     /// The snapshot from which the next start begins; the log holds the entries after it.
     public private(set) var newest: Stored?
+    /// True if the file of `newest` is unreadable or corrupt. A new snapshot must replace it, even at the same index.
+    public private(set) var isDamaged = false
     /// Older ones that are still being sent.
     private var retired: [Stored] = []
+    /// By path. Never iterated.
+    private var checks: [String: SnapshotCheck] = [:]
     /// A copy of the state whose entries are not all durable here yet. At most one: an optional would be copied, at
     /// the size of a state, in every turn.
     private var waiting: [SnapshotWriter] = []
@@ -93,19 +97,44 @@ public struct Snapshots {
         self.retryAt = retryAt
     }
 
+    /// Takes a chunk that was read for a transfer.
+    /// - Parameter bytes: `nil` if the read has failed.
+    /// - Returns: false if the file is damaged.
+    public mutating func verify(_ bytes: [UInt8]?, at offset: UInt64, of stored: Stored) -> Bool {
+        if let bytes, checks[stored.path, default: SnapshotCheck()].add(bytes, at: offset, of: stored) { return true }
+        if stored == newest { isDamaged = true }
+        return false
+    }
+
+    /// Takes a snapshot that this node has written.
+    /// - Returns: false if a snapshot from the leader has superseded it meanwhile.
+    public mutating func add(written stored: Stored) -> Bool {
+        let isNewest = stored.position.index > newestIndex || isDamaged && stored.position.index == newestIndex
+        if isNewest {
+            replaceNewest(by: stored)
+        } else if !retired.contains(where: { $0.path == stored.path }) {
+            retired.append(stored)
+        }
+        return isNewest
+    }
+
     /// Makes `stored` the newest snapshot.
     public mutating func replaceNewest(by stored: Stored) {
-        if let newest { retired.append(newest) }
+        if let newest, newest.path != stored.path { retired.append(newest) }
         newest = stored
+        isDamaged = false
+        checks[stored.path] = nil
         trouble = nil
         failures = 0
     }
 
-    /// Removes the old snapshots that neither a start nor a transfer needs.
+    /// Removes the old snapshots that neither a start nor a transfer needs, and whose file is not being replaced.
     /// - Parameter inUse: the snapshots that are being sent
     public mutating func takeUnneeded(inUse: [Stored]) -> [Stored] {
         guard !retired.isEmpty else { return [] }
-        defer { retired.removeAll { !inUse.contains($0) } }
-        return retired.filter { !inUse.contains($0) }
+        let unneeded = retired.filter { !inUse.contains($0) && $0.position.index != writing?.index }
+        retired.removeAll(where: unneeded.contains)
+        for stored in unneeded { checks[stored.path] = nil }
+        return unneeded
     }
 }

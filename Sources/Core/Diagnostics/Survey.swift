@@ -17,11 +17,14 @@ struct Survey {
             let isSuspended: Bool = other.1?.document["suspended"] == .bool(true)
             return isSuspended ? Trouble.suspended(peer.name).degraded : .foreign(peer.name, cluster: cluster)
         }
-        // After a change of addresses, another member may respond in a peer's place.
+        // Another member, or a node that is no member, may respond at a peer's address.
         let isGenuine: [Bool] = found.indices.map { place in
-            let responder = found[place]?.document["node_id"]?.string.flatMap(status.configuration.member(named:))
+            let name = status.peers[place].name
+            let responder = found[place]?.document["node_id"]?.string ?? name
+            // A peer without a known ID is named by its address, and may be any node but another member.
+            let isNameless = status.configuration.member(named: name) == nil
             return otherClusters[place] == nil
-                && (responder?.name ?? status.peers[place].name) == status.peers[place].name
+                && (responder == name || isNameless && status.configuration.member(named: responder) == nil)
         }
         self.answers = zip(answers, isGenuine).map { $1 ? $0 : nil }
         reports = zip(found, isGenuine).map { $1 ? $0 : nil }

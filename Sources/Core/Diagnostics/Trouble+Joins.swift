@@ -74,11 +74,14 @@ extension Trouble {
         Trouble(
             .critical,
             "\(name) serves nothing: it waits for \(address), listed in --peers or --join, which \(peer.rawValue).",
-            cure: """
-                Make sure that this peer runs and is reachable. If it is gone for good, remove \(address) from --peers \
-                and --join on each node that waits for it, and restart them
-                """)
+            cure: awaitedPeerCure)
     }
+
+    /// The remedy for a node that waits for a listed peer.
+    public static let awaitedPeerCure: String = """
+        Make sure that the peer runs and is reachable. Only if it is gone for good, remove it from --peers and --join \
+        on each node that waits for it, and restart them: any data that it has is then abandoned
+        """
 
     public static func renamed(_ name: String, from former: String, command: String) -> Trouble {
         Trouble(

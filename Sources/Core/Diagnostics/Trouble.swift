@@ -270,6 +270,13 @@ extension Trouble {
             cure: "Free up disk space: the log grows until a snapshot can be written")
     }
 
+    /// - Parameter reason: begins with a verb.
+    public static func invalidSnapshot(_ name: String, reason: String) -> Trouble {
+        Trouble(
+            .degraded, "\(name) \(reason).",
+            cure: "Wait: the leader replaces a damaged snapshot. If this persists, check the disk of \(name)")
+    }
+
     // MARK: Contents of heaps
 
     /// - Parameter missing: in bytes.

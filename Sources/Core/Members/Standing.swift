@@ -20,6 +20,8 @@ public enum Standing: Sendable {
     case restarting
     /// It belongs to a second cluster (decision 0052).
     case suspended
+    /// It runs on a copy of a running member's directory, and is about to exit. See ``Raft/CopyFile``.
+    case copy
 
     enum Event {
         /// Its flags, its directory or its peers rule out a new cluster.
@@ -39,14 +41,16 @@ public enum Standing: Sendable {
         case removed
         case acceptedInvitation
         case foundSecondCluster
+        case foundOriginal
     }
 
     /// The table of transitions. An event that it does not list changes nothing.
     func after(_ event: Event) -> Standing {
         switch (self, event) {
-        case (.restarting, _), (.suspended, _): self
+        case (.restarting, _), (.suspended, _), (.copy, _): self
         case (_, .acceptedInvitation): .restarting
         case (_, .foundSecondCluster): .suspended
+        case (_, .foundOriginal): .copy
         case (_, .removed): .removed
         case (.forming, .expectsCluster), (.replacing, .lostDiskReplaced): .joining
         case (.forming, .foundLostDisk), (.joining, .foundLostDisk): .replacing
@@ -70,7 +74,7 @@ public enum Standing: Sendable {
         // It would report every key as missing.
         case .joining: !isStaleRead()
         // Also stale reads at a removed node, since no purge reaches it.
-        case .replacing, .provisional, .renamed, .checking, .apart, .removed, .restarting, .suspended: false
+        case .replacing, .provisional, .renamed, .checking, .apart, .removed, .restarting, .suspended, .copy: false
         }
     }
 
@@ -78,10 +82,10 @@ public enum Standing: Sendable {
     public var isWithdrawn: Bool {
         switch self {
         case .forming, .joining, .replacing, .checking, .member: false
-        case .provisional, .renamed, .apart, .removed, .restarting, .suspended: true
+        case .provisional, .renamed, .apart, .removed, .restarting, .suspended, .copy: true
         }
     }
 
     /// True if only a restart can change it. Such a node rejects the messages of all clusters.
-    var isFinal: Bool { self == .restarting || self == .suspended }
+    var isFinal: Bool { self == .restarting || self == .suspended || self == .copy }
 }

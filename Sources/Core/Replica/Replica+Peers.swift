@@ -168,8 +168,8 @@ extension Replica {
             let reason = discovery.describeForeign(response.header, to: raft.clusterID)
             return sendFailed(context, .notSent(reason: reason), now: now)
         }
-        if isFromWipedMember(response), let address = address(of: context) {
-            reachability.failed(address, "responds with another data directory", now: now)
+        if let (address, reason) = impostor(in: response, context) {
+            reachability.failed(address, reason, now: now)
         } else {
             noteHeard(context, now: now)
         }
@@ -218,9 +218,7 @@ extension Replica {
             noteRequestFailure(failure, now: now)
             readIndexFailed(round: round, now: now)
         case .discovery(let purpose):
-            discover(now: now) {
-                discovery.failed(purpose, reason: failure.reason, isStarting: failure.isStarting, $0, now: now)
-            }
+            discover(now: now) { discovery.failed(purpose, reason: failure.reason, $0, now: now) }
         case .query(let query):
             let result: Discovery.QueryResult =
                 failure.isStarting
@@ -240,15 +238,22 @@ extension Replica {
         }
     }
 
-    /// True if the sender has a member's ID but not its disk, so it cannot vote. Such a node acknowledges no entries.
-    private func isFromWipedMember(_ response: PeerResponse) -> Bool {
+    /// The address that was asked, and a description of the node that has responded there in place of a member; `nil` for
+    /// the member itself. Such a node acknowledges no entries.
+    private func impostor(in response: PeerResponse, _ context: SendContext) -> (address: String, reason: String)? {
         switch response.body {
-        case .refused, .hello, .requestVote:
-            let sender = response.header.sender
-            guard let instance = raft.configuration.member(named: sender.nodeID)?.instance else { return false }
-            return instance != sender.instance
-        default: return false
+        case .refused, .hello, .requestVote: break
+        default: return nil
         }
+        let sender = response.header.sender
+        guard let asked = address(of: context),
+            let member = raft.configuration.members.first(where: { address(of: $0) == asked })
+        else { return nil }
+        if member.nodeID ?? sender.nodeID != sender.nodeID {
+            return (asked, "\(sender.nodeID) responds at its address")
+        }
+        let isWiped = member.instance ?? sender.instance != sender.instance
+        return isWiped ? (asked, "responds with another data directory") : nil
     }
 
     private func noteHeard(_ context: SendContext, now: Instant) {

@@ -31,7 +31,10 @@ extension Replica {
         if let copies = reported.copies { troubles.append(copies) }
         if let trouble = purge.trouble { troubles.append(trouble) }
         if let others = discovery.otherClusters(discoveryView) { troubles.append(others) }
-        if let snapshotTrouble { troubles.append(.notCompacted(identity.nodeID, reason: snapshotTrouble)) }
+        if let reason = snapshotTrouble {
+            let lacksSpace = snapshots.trouble != nil || receiver.trouble?.lacksSpace == true
+            troubles.append((lacksSpace ? Trouble.notCompacted : Trouble.invalidSnapshot)(identity.nodeID, reason))
+        }
         guard raft.isLeader else { return troubles }
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
         if let obstacle = confirmation.obstacle { troubles.append(.unconfirmed(identity.nodeID, reason: obstacle)) }

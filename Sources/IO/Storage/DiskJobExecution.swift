@@ -166,7 +166,9 @@ struct DiskJobExecution {
 
     private mutating func remove(_ path: String) throws(DiskFailure) {
         files.forget(path)
-        guard unlinkat(files.root.descriptor, path, 0) == 0 || toleratesAbsence && errno == ENOENT else {
+        // A snapshot is also replaced because its file is missing.
+        let mayBeAbsent = toleratesAbsence || PrivateFolder.parent(of: path) == SnapshotFile.directory
+        guard unlinkat(files.root.descriptor, path, 0) == 0 || mayBeAbsent && errno == ENOENT else {
             throw failure("remove", path, code: errno)
         }
     }

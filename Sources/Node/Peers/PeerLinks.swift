@@ -24,8 +24,8 @@ final class PeerLinks {
         let lane: Lane
     }
 
-    /// The words with which a node of any release rejects requests while it reads its directory.
-    static let startingText = "this node is starting"
+    /// The error code with which a node rejects its peers' messages while it reads its directory.
+    static let startingCode: String = "starting"
     private static let headers = [HTTPHeader("Content-Type", PeerPath.contentType)]
     private static let reportPath = "/raft/report"
 
@@ -212,13 +212,13 @@ final class PeerLinks {
                 if let advice = JoinCall.portAdvice(for: response) {
                     return .sendFailed(context, .lost(reason: advice))
                 }
+                // discarded: a proxy's error page has no code
+                if (try? JSONParser.parse(response.body))?.object?["code"]?.string == startingCode {
+                    return .sendFailed(context, .starting(reason: "it is starting"))
+                }
                 let line = response.body.prefix(200).prefix { $0 != UInt8(ascii: "\n") }
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
                 let reason = "responded with status \(response.status.code): \(text)"
-                // A proxy also responds with 503 for a node that is down.
-                if response.status == .serviceUnavailable, text.contains(startingText) {
-                    return .sendFailed(context, .starting(reason: reason))
-                }
                 return .sendFailed(
                     context, response.status == .badRequest ? .unreadable(reason: reason) : .lost(reason: reason))
             }

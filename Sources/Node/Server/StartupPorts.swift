@@ -29,7 +29,7 @@ final class StartupPorts {
             settings.maxLingering = limit.lingering
             settings.servesHTTP2 = servesHTTP2
             settings.policy = { [origins = options.originValidator] request, _ in
-                var policy = StartupPorts.policy(progress())
+                var policy = StartupPorts.policy(for: request, progress())
                 if servesHTTP2 { policy.responseHeaders = origins.sharingHeaders(for: request) }
                 return policy
             }
@@ -55,12 +55,16 @@ final class StartupPorts {
     }
 
     /// No body is received.
-    private static func policy(_ progress: String) -> RequestPolicy {
+    private static func policy(for request: HTTPRequest, _ progress: String) -> RequestPolicy {
         var policy = RequestPolicy(bodyBytes: 0)
-        policy.bodyRefusal = HTTPParseError(
-            .serviceUnavailable, code: "unavailable", "\(PeerLinks.startingText): \(progress)",
-            headers: [HTTPHeader("Retry-After", "1")])
+        policy.bodyRefusal = rejection(of: request, progress).parseError
         return policy
+    }
+
+    private static func rejection(of request: HTTPRequest, _ progress: String) -> APIError {
+        let message = "this node is starting: \(progress)"
+        let isFromPeer = PeerPath(rawValue: String(decoding: request.path, as: UTF8.self)) != nil
+        return isFromPeer ? .unavailable(message, PeerLinks.startingCode) : .unavailable(message)
     }
 
     private static func response(to request: HTTPRequest, of nodeID: String, _ progress: String) -> HTTPResponse {
@@ -71,8 +75,7 @@ final class StartupPorts {
         case "/livez", "/livez/serializable_read": return text(.ok, "ok\n")
         case "/readyz": return text(.serviceUnavailable, "log: failed: \(progress)\n")
         case "/raft/report": return MemberReport.starting(nodeID, progress)
-        default:
-            return StreamRequest.response(to: .unavailable("\(PeerLinks.startingText): \(progress)"), of: request)
+        default: return StreamRequest.response(to: rejection(of: request, progress), of: request)
         }
     }
 }

@@ -1,16 +1,18 @@
 extension Formation {
     /// The state of an empty node that forms or finds a cluster.
     public enum State: Sendable, Equatable {
-        /// Too few members have answered so far. This node goes on asking, and neither votes nor starts an election.
-        case gathering(heard: Int, needed: Int)
-        /// A majority is known to be empty and to have the same list: this node votes and starts elections with this configuration, which
-        /// has no cluster id yet, but the instances known so far. The leader binds the others at first contact.
+        /// This number of peers has not answered so far. This node continues to ask, and neither votes nor starts an election.
+        case gathering(awaited: Int)
+        /// All members are known to be empty and to have the same list: this node votes and starts elections with this
+        /// configuration, which has no cluster id yet.
         case ready(Configuration)
         /// A cluster exists, and this node is one of its members. It starts no election, and votes only if the cluster knows this very
         /// instance; otherwise its leader binds it first.
         case awaitingLeader(mayVote: Bool)
         /// No cluster, for the present or for good: see ``Reason/isFatal``.
         case refused(Reason)
+
+        public var isReady: Bool { if case .ready = self { true } else { false } }
     }
 
     /// Two empty nodes that were started with different members.
@@ -38,6 +40,8 @@ extension Formation {
     /// The reason why a node does not form or enter a cluster. The description is for the operator, and names the remedy.
     public enum Reason: Sendable, Equatable, CustomStringConvertible {
         case differentMembers(Disagreement)
+        /// An empty peer lists no members, as when it waits to join a cluster.
+        case listsNobody(PeerSpecification)
         /// A member of a cluster knows this node's id with another instance: this node's data directory was wiped.
         case wiped(nodeID: String, Cluster)
         /// A member of a cluster does not know this node.
@@ -49,10 +53,16 @@ extension Formation {
         /// A listed address reached another node of this node's name.
         case nameTaken(nodeID: String, address: String)
 
+        /// The remedy for empty nodes that wait for a cluster.
+        public static let lostClusterAdvice: String = """
+            If a member still has the data, start it. If none has, restore a backup, or form a new cluster: stop all \
+            nodes, empty their data directories, and start them with the same --peers
+            """
+
         /// True if the start has failed, whatever other nodes do.
         public var isFatal: Bool {
             switch self {
-            case .differentMembers, .wiped, .stranger, .formerMember: false
+            case .differentMembers, .listsNobody, .wiped, .stranger, .formerMember: false
             case .listsItself, .nameTaken: true
             }
         }
@@ -65,6 +75,8 @@ extension Formation {
                 has \(Self.text(disagreement.mine)); that node has \(Self.text(disagreement.theirs)). Restart the \
                 misconfigured node with the correct --peers
                 """
+            case .listsNobody(let peer):
+                "\(peer) is empty, and waits for an existing cluster or has no --peers. \(Self.lostClusterAdvice)"
             case .wiped(let nodeID, let cluster):
                 """
                 the cluster \(cluster.id) knows \(nodeID) with another data directory: this one was wiped or \

@@ -24,8 +24,8 @@ extension Formation {
             listedAddress: listedAddress, ownEntry: ownEntry)
     }
 
-    /// True once every listed address has responded, or failed to.
-    public var hasTriedAll: Bool { contacts.allSatisfy(\.wasTried) }
+    /// The indexes of the peers that have not responded that they are empty and have the same list.
+    public var awaited: [Int] { peers.indices.filter { $0 != ownEntry && contacts[$0].standing != .agreed } }
 
     /// True if the peer at this address is empty, and has the same list.
     public func agrees(at address: String) -> Bool {
@@ -38,19 +38,16 @@ extension Formation {
     public var state: State {
         if let mistake { return .refused(mistake) }
         if let state = stateAmongFormed { return state }
-        let met = 1 + contacts.count { $0.standing == .agreed }
-        let members = 1 + otherMembers.count
-        let quorum = needsEverybody ? members : members / 2 + 1
-        if let record = membershipRecord, hasTriedAll { return .refused(.formerMember(record)) }
-        if met >= quorum, membershipRecord == nil { return .ready(provisionalConfiguration) }
-        if let disagreement = disagreements.first {
-            return .refused(.differentMembers(disagreement))
-        }
-        return .gathering(heard: met, needed: quorum)
+        if let record = membershipRecord, contacts.allSatisfy(\.wasTried) { return .refused(.formerMember(record)) }
+        if awaited.isEmpty, membershipRecord == nil { return .ready(provisionalConfiguration) }
+        return disagreement.map(State.refused) ?? .gathering(awaited: awaited.count)
     }
 
     /// The existing cluster, if a peer belongs to one.
     public var cluster: Cluster? { formed.first?.cluster }
+
+    /// True if a peer belongs to this cluster.
+    public func hasPeer(in cluster: ClusterID) -> Bool { formed.contains { $0.cluster.id == cluster } }
 
     /// The peers that belong to a cluster, and this node's membership there.
     private var formed: [(membership: HelloResponse.Membership, cluster: Cluster)] {
@@ -73,12 +70,14 @@ extension Formation {
         return nil
     }
 
-    /// The empty nodes whose members are not this node's.
-    private var disagreements: [Disagreement] {
-        zip(knownPeers, contacts).compactMap { peer, contact in
-            guard case .disagreed(let theirs) = contact.standing else { return nil }
-            return Disagreement(peer: peer, mine: ownList.everybody, theirs: theirs)
+    /// The objection to the first empty peer whose members are not this node's.
+    private var disagreement: Reason? {
+        for (peer, contact) in zip(knownPeers, contacts) {
+            guard case .disagreed(let theirs) = contact.standing else { continue }
+            guard theirs.count > 1 else { return .listsNobody(peer) }
+            return .differentMembers(Disagreement(peer: peer, mine: ownList.everybody, theirs: theirs))
         }
+        return nil
     }
 
     /// The configuration for the first election, which the first leader's entry replaces. Numbers follow the sorted names as the list was

@@ -1,7 +1,7 @@
 /// Forms a new cluster from empty nodes that were started with `--peers`. The value holds one node's view: it takes the peers' responses
-/// and answers their hellos. Its owner sends hellos to the peers again and again until this node's log has an entry, so that more votes can count.
+/// and answers their hellos. Its owner repeats the hellos to the peers until this node's log has an entry.
 ///
-/// A cluster forms once a majority of the listed members, this node included, is known to be empty and to have the same list. A peer counts
+/// A cluster forms once every listed member is known to be empty and to have the same list, since a silent one may have data. A peer counts
 /// only by its response to a hello that this node sent to a listed address. So every instance that counts is reached by its listed address,
 /// and one process behind two addresses counts once. A hello from another node tells only its list, and this node's address in it.
 ///
@@ -13,8 +13,6 @@ public struct Formation: Sendable {
     public let isAddressExplicit: Bool
     /// `--peers`. An index into it names a peer to all methods.
     public let peers: [PeerSpecification]
-    /// True if every peer must have answered: a silent one may hold the data of an older cluster.
-    public let needsEverybody: Bool
     /// The file that records an earlier membership. With one, this node may join a cluster, but helps to form none.
     public var membershipRecord: String?
 
@@ -29,16 +27,11 @@ public struct Formation: Sendable {
     /// - Parameters:
     ///   - address: what `--advertise-addr` says, or its default `{node-id}:{cluster-port}`
     ///   - peers: ids and addresses distinct, none of them this node's own: the command line is checked before
-    ///   - needsEverybody: whether the cluster forms only when every peer has answered as empty
-    public init(
-        identity: Identity, address: String, isAddressExplicit: Bool, peers: [PeerSpecification],
-        needsEverybody: Bool = false
-    ) {
+    public init(identity: Identity, address: String, isAddressExplicit: Bool, peers: [PeerSpecification]) {
         self.identity = identity
         self.address = address
         self.isAddressExplicit = isAddressExplicit
         self.peers = peers
-        self.needsEverybody = needsEverybody
         contacts = Array(repeating: Contact(), count: peers.count)
         precondition(
             Formation.areDistinct(identity, address, peers),
@@ -51,8 +44,7 @@ public struct Formation: Sendable {
         let others = configuration.members.filter { $0.instance != identity.instance }
         return Formation(
             identity: identity, address: address, isAddressExplicit: isAddressExplicit,
-            peers: others.map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) },
-            needsEverybody: needsEverybody)
+            peers: others.map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) })
     }
 
     /// The result of asking one listed address.

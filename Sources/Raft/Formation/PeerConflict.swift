@@ -1,4 +1,4 @@
-/// The reason why a node must neither form a cluster nor serve its cluster of one: a listed peer's response.
+/// The reason why a node must not serve its cluster of one: a listed peer's response.
 public struct PeerConflict: Sendable, Equatable {
     public enum Kind: String, Sendable {
         /// This node has data, and the peer's cluster has a member in its place.

@@ -38,7 +38,7 @@ import Testing
         var world = FormationWorld([("a", "a:7", "b@B:7 c@C:7")], places: ["A:7": 0, "C:7": 1])
         let knock = Hello(address: "c:7", isAddressExplicit: false, recipientAddress: "A:7", peers: [])
         let answer = world.nodes[0].answer(knock, from: Self.newcomer)
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 2))
+        #expect(world.nodes[0].state == .gathering(awaited: 2))
         let adopted = Formation(
             adopting: answer, of: world.nodes[0].identity, at: "A:7", by: Self.newcomer, address: "c:7",
             isAddressExplicit: false, listed: nil)

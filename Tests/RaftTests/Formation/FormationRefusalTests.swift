@@ -17,7 +17,7 @@ import Testing
             world.ask(question)
             world.ask(question)
         }
-        #expect(world.nodes[0].state == .gathering(heard: 2, needed: 3))
+        #expect(world.nodes[0].state == .gathering(awaited: 3))
     }
 
     @Test func otherMembersAreSaidWithBothLists() throws {
@@ -34,16 +34,19 @@ import Testing
         }
     }
 
-    @Test func theOddOneOutDoesNotKeepAMajorityFromForming() {
+    @Test func theOddOneOutKeepsAllFromForming() {
         var world = Self.three
         world.askAll()
-        let expected = ["a@a:7#1", "b@b:7#2", "c@c:7#-"]
-        #expect(world.members(0) == expected)
-        #expect(world.members(1) == expected)
-        guard case .refused(.differentMembers) = world.nodes[2].state else {
-            Issue.record("\(world.nodes[2].state)")
-            return
+        for node in world.nodes {
+            if case .refused(.differentMembers) = node.state { continue }
+            Issue.record("\(node.state)")
         }
+    }
+
+    @Test func aPeerWithoutAListIsNotBlamedOnThePeers() {
+        var world = FormationWorld([("a", "a:7", "b@b:7"), ("b", "b:7", "")], places: ["a:7": 0, "b:7": 1])
+        world.askAll()
+        #expect(world.nodes[0].state == .refused(.listsNobody(PeerSpecification(nodeID: "b", address: "b:7"))))
     }
 
     @Test func aMendedListIsTaken() {
@@ -62,22 +65,22 @@ import Testing
         world.askAll()
         world.places["b:7"] = nil
         world.askAll()
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 2))
+        #expect(world.nodes[0].state == .gathering(awaited: 2))
     }
 
     @Test func agreementOutlivesSilence() {
-        var world = Self.three
+        var world = FormationTests.styles[0].world
         world.askAll()
         world.places = [:]
         world.askAll()
-        #expect(world.members(0) == ["a@a:7#1", "b@b:7#2", "c@c:7#-"])
+        #expect(world.members(0) == ["a@a:7#1", "b@b:7#2", "c@c:7#3"])
     }
 
     @Test func aNodeThatNobodyListsBlocksNothing() {
         var world = FormationWorld(
             [("a", "a:7", "b@b:7 c@c:7"), ("d", "d:7", "a@a:7 b@b:7")], places: ["a:7": 0, "d:7": 1])
         world.ask(.init(asker: 1, index: 0))
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 2))
+        #expect(world.nodes[0].state == .gathering(awaited: 2))
     }
 
     @Test func anAddressThatReachesAnotherNameIsADisagreement() {
@@ -124,7 +127,7 @@ import Testing
     }
 
     @Test func formedBeatsReady() {
-        var world = Self.three
+        var world = FormationTests.styles[0].world
         world.askAll()
         #expect(world.members(0) != nil)
         world.formedAnswer(.unbound, to: .init(asker: 0, index: 1))
@@ -145,7 +148,7 @@ import Testing
             places: ["a:7": 0, "c:7": 2])
         world.formedAnswer(.unbound, to: .init(asker: 0, index: 0))
         world.askAll(rounds: 3)
-        #expect(world.nodes[2].state == .gathering(heard: 1, needed: 2))
+        #expect(world.nodes[2].state == .gathering(awaited: 2))
     }
 
     @Test func aWipedNodeIsToldTheCure() {

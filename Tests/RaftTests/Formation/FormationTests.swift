@@ -99,31 +99,22 @@ import Tiers
         }
     }
 
-    /// A majority is enough, and the member that was not met is unbound. Where every operator has his own addresses for
-    /// a nameless third, nothing tells that it is the same one: they wait for it.
-    @Test(arguments: styles.dropLast()) func twoOfThreeFormWithoutTheThird(style: Style) {
+    /// The silent one may have data.
+    @Test(arguments: styles) func twoOfThreeWaitForTheThird(style: Style) {
         var world = style.world
         for (address, place) in style.places where place == 2 { world.places[address] = nil }
         world.askAll(rounds: 2)
-        for place in 0..<2 {
-            let members = world.members(place) ?? []
-            #expect(members.count == 3 && members.filter { $0.hasSuffix("#-") }.count == 1, "\(members)")
-        }
-        #expect(world.nodes[2].state != world.nodes[0].state)
+        for place in 0..<2 { #expect(world.members(place) == nil) }
+        world.places = style.places
+        world.askAll(rounds: 3)
+        for place in 0..<3 { #expect(world.members(place)?.filter { !$0.hasSuffix("#-") }.count == 3) }
     }
 
     @Test func oneOfThreeGathers() {
         var world = Self.styles[0].world
         world.places = [:]
         world.askAll()
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 2))
-    }
-
-    @Test func halfOfFourIsNoMajority() {
-        var world = FormationWorld(
-            [("a", "a:7", "b@b:7 c@c:7 d@d:7"), ("b", "b:7", "a@a:7 c@c:7 d@d:7")], places: ["a:7": 0, "b:7": 1])
-        world.askAll(rounds: 2)
-        #expect(world.nodes[0].state == .gathering(heard: 2, needed: 3))
+        #expect(world.nodes[0].state == .gathering(awaited: 2))
     }
 
     @Test func aNodeWithoutPeersIsReadyAtOnce() {
@@ -137,22 +128,17 @@ import Tiers
         #expect(world.members(0) == ["a@127.0.0.1:1#1", "b@127.0.0.1:2#2"])
     }
 
-    @Test func numbersFollowTheNamesAndStayWhenMoreIsLearned() {
+    @Test func numbersFollowTheNames() {
         var world = FormationWorld(
             [("m", "m:7", "z@z:7 b@b:7"), ("b", "b:7", "z@z:7 m@m:7"), ("z", "z:7", "m@m:7 b@b:7")],
-            places: ["m:7": 0, "b:7": 1])
-        var numbers: [[UInt32: String?]] = []
-        for _ in 0..<2 {
-            world.askAll()
-            guard case .ready(let configuration) = world.nodes[0].state else {
-                Issue.record("not ready")
-                return
-            }
-            #expect(configuration.clusterID == .none)
-            numbers.append(Dictionary(uniqueKeysWithValues: configuration.members.map { ($0.number, $0.nodeID) }))
-            world.places["z:7"] = 2
+            places: ["m:7": 0, "b:7": 1, "z:7": 2])
+        world.askAll()
+        guard case .ready(let configuration) = world.nodes[0].state else {
+            Issue.record("not ready")
+            return
         }
-        #expect(numbers == [[1: "b", 2: "m", 3: "z"], [1: "b", 2: "m", 3: "z"]])
+        #expect(configuration.clusterID == .none)
+        #expect(configuration.members.map { "\($0.number) \($0.name)" } == ["1 b", "2 m", "3 z"])
     }
 
     @Test func aWipedPeerIsKnownByItsNewInstance() {

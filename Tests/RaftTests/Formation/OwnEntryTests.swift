@@ -62,14 +62,11 @@ import Tiers
         for place in 0..<3 { #expect(world.members(place) == Self.members) }
     }
 
-    @Test func theMajorityIsCountedWithoutTheOwnEntry() {
+    @Test func theOwnEntryIsNotAwaited() {
         var world = FormationWorld([("a", "a:7", "A:7 B:7 C:7 D:7")], places: ["A:7": 0])
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 3))
+        #expect(world.nodes[0].state == .gathering(awaited: 4))
         world.askAll()
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 3))
-        world = FormationWorld([("a", "a:7", "A:7 B:7"), ("b", "b:7", "A:7 B:7")], places: ["A:7": 0])
-        world.askAll()
-        #expect(world.nodes[0].state == .gathering(heard: 1, needed: 2), "half of two is no majority")
+        #expect(world.nodes[0].state == .gathering(awaited: 3))
     }
 
     /// Names that all lead to this machine must not make a cluster of one.
@@ -77,21 +74,5 @@ import Tiers
         var world = FormationWorld([("a", "a:7", "B:7 C:7")], places: ["B:7": 0, "C:7": 0])
         world.askAll()
         #expect(world.nodes[0].state == .refused(.listsItself(address: "C:7")))
-    }
-
-    // MARK: --peers beside --join
-
-    @Test func whoMayJoinInsteadFormsOnlyWithEverybody() {
-        var world = Self.world(["b@B:7 c@C:7", "a@A:7 c@C:7", "a@A:7 b@B:7"])
-        world.nodes[0] = Formation(
-            identity: world.nodes[0].identity, address: "a:7", isAddressExplicit: false,
-            peers: FormationWorld.peers("b@B:7 c@C:7"), needsEverybody: true)
-        world.places["C:7"] = nil
-        world.askAll(rounds: 2)
-        #expect(world.nodes[0].state == .gathering(heard: 2, needed: 3), "the silent one may hold the data")
-        #expect(world.members(1) != nil)
-        world.places["C:7"] = 2
-        world.askAll()
-        #expect(world.members(0) == Self.members)
     }
 }

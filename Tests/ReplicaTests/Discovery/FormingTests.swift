@@ -8,20 +8,41 @@ import Tiers
 
 /// How a cluster comes to be, and who is let in.
 @Suite struct FormingTests {
-    @Test func twoOfThreeFormAndTheThirdIsBoundWhenItComes() throws {
+    @Test func twoOfThreeWaitForTheThirdAndNameIt() throws {
         let simulation = Simulation(SimulationSettings(), seed: 3)
         simulation.start(0)
         simulation.start(2)
-        try #require(simulation.run(withinMilliseconds: 5000) { simulation.leader != nil }, "\(simulation.troubles)")
-        try simulation.put("key", "value", at: 0)
+        simulation.run(forMilliseconds: 10_000)
+        for body in [ClientRequest.Body.put("key", "value"), .get("key", .stale)] {
+            #expect(try simulation.ask(body, at: 0).isUnavailable)
+        }
+        for part in ["waits for n2@n2:7000", "Only if it is gone for good", "abandoned"] {
+            #expect(simulation.reason(0).contains(part), "\(simulation.reason(0))")
+            #expect(simulation.reports.contains { $0.contains(part) })
+        }
         simulation.start(1)
         try simulation.converge()
-        #expect(try simulation.get("key", at: 1) == "value")
-        let members = try #require(simulation.nodes[0].replica).raft.configuration.members
-        #expect(members.allSatisfy { $0.instance != nil })
-        // It counts: the other two do not both have to run.
-        simulation.crash(0)
-        try simulation.put("key", "again", at: 1)
+        // From now on a majority is enough.
+        for place in 0..<3 { simulation.crash(place) }
+        for place in 1..<3 { simulation.start(place) }
+        try simulation.wait { simulation.isReady(1) }
+        try simulation.put("key", "value", at: 1)
+    }
+
+    @Test(.slow, arguments: [false, true]) func membersThatWereWipedInTurnNameARemedy(joinsPeers: Bool) throws {
+        var settings = SimulationSettings()
+        settings.replica.healing.joinsPeers = joinsPeers
+        let simulation = try Simulation.formed(settings)
+        for place in 0..<3 {
+            simulation.loseDisk(of: place)
+            simulation.start(place)
+            simulation.run(forMilliseconds: 3_000)
+        }
+        for place in 0..<3 { simulation.restart(place) }
+        simulation.run(forMilliseconds: 10_000)
+        for reason in (0..<3).map(simulation.reason) {
+            #expect(reason.contains("empty their data directories") && !reason.contains("--join"), "\(reason)")
+        }
     }
 
     @Test func oneOfThreeFormsNothing() throws {
@@ -81,9 +102,7 @@ import Tiers
     @Test(.slow, arguments: 1...100 as ClosedRange<UInt64>)
     func aCrashLeavesNoNamedClusterWithoutALog(seed: UInt64) throws {
         let simulation = Simulation(SimulationSettings(), seed: seed)
-        simulation.start(0)
-        simulation.start(2)
-        try #require(simulation.run(withinMilliseconds: 5000) { simulation.leader != nil }, "\(simulation.troubles)")
+        try simulation.form(without: 1)
         try simulation.put("key", "value", at: 0)
         simulation.nodes[1].diskMicroseconds = 50...5000
         simulation.start(1)

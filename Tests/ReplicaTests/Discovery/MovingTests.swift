@@ -80,21 +80,60 @@ import Tiers
         #expect(!simulation.reports.contains { $0.contains("copies of one data directory") }, "\(simulation.reports)")
     }
 
-    @Test(.slow) func aCopiedDiskIsTold() throws {
+    /// Three members, and a fourth machine with a copy of one's disk.
+    private func cloned(seed: UInt64, ofLeader: Bool = false) throws -> (Simulation, original: Int) {
         var settings = SimulationSettings()
         settings.nodes = 4
         settings.founders = 3
-        let simulation = Simulation(settings, seed: 8)
+        let simulation = Simulation(settings, seed: seed)
         for node in simulation.nodes { node.isAddressExplicit = true }
         simulation.startAll()
         try #require(simulation.run(withinMilliseconds: 5000) { simulation.hasConverged }, "\(simulation.troubles)")
         let (leader, followers) = try simulation.roles()
         simulation.run(forMilliseconds: 1000)
-        simulation.nodes[3].disk = simulation.nodes[followers[0]].disk
+        let original = ofLeader ? leader : followers[0]
+        simulation.nodes[3].disk = simulation.nodes[original].disk
+        return (simulation, original)
+    }
+
+    @Test(.slow, arguments: 1...10 as ClosedRange<UInt64>) func aCopyThatFindsItsOriginalStopsForGood(seed: UInt64)
+        throws
+    {
+        let (simulation, original) = try cloned(seed: seed, ofLeader: seed % 2 == 0)
+        simulation.start(3)
+        try simulation.wait { !simulation.nodes[3].isRunning }
+        #expect((0..<3).allSatisfy(simulation.isReady), "\(simulation.troubles)")
+        simulation.kill(original)
+        simulation.start(3)
+        #expect(!simulation.nodes[3].isRunning)
+        #expect(!simulation.committed.members.contains { $0.address == "n4:7000" })
+    }
+
+    @Test(.slow, arguments: ["n9", "n2"]) func anEmptyNodeAtAMembersAddressIsNotThatMember(name: String) throws {
+        let simulation = try Simulation.formed()
+        simulation.loseDisk(of: 1)
+        simulation.nodes[1].nodeID = name
+        simulation.nodes[1].peers = []
+        simulation.nodes[1].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)
+        simulation.start(1)
+        simulation.run(forMilliseconds: 3_000)
+        simulation.crash(2)
+        simulation.run(forMilliseconds: 3_000)
+        for _ in 0..<100 {
+            simulation.run(forMilliseconds: 100)
+            #expect(simulation.reason(0).contains("n2 unreachable"), "\(simulation.reason(0))")
+        }
+    }
+
+    /// A copy that cannot reach its original does not know what it is.
+    @Test(.slow) func aCopiedDiskIsTold() throws {
+        let (simulation, original) = try cloned(seed: 8)
+        let leader = try simulation.roles().leader
+        simulation.separate([3], from: [original])
         simulation.start(3)
         let isTold = { simulation.reports.contains { $0.contains("on copies of one data directory") } }
         #expect(simulation.run(withinMilliseconds: 10_000, until: isTold), "\(simulation.reports.suffix(20))")
-        #expect(simulation.committed.member(named: simulation.nodes[followers[0]].nodeID)?.address != "n4:7000")
+        #expect(simulation.committed.member(named: simulation.nodes[original].nodeID)?.address != "n4:7000")
         #expect(try simulation.roles().leader == leader)
         // It stays a trouble for as long as the copy runs, and is forgotten then.
         let isCritical = {

@@ -56,7 +56,7 @@ private final class Site {
     private let simulation: Simulation
     private var random: SeededRandom
     private var story: [String] = []
-    /// The nodes that have had the time to find a listed node with data.
+    /// The empty nodes that must not serve in place of a listed node with data.
     private var warned: Set<Int> = []
 
     init(_ machines: [Machine], seed: UInt64) throws {
@@ -127,9 +127,11 @@ private final class Site {
             let loading: UInt64 = machines[place].hasData ? pick([0, 400, 3_000, 15_000]) : pick([0, 0, 20])
             note("start n\(place + 1), which loads for \(loading) ms")
             simulation.start(place, loadingMilliseconds: loading)
-            if hasStartedData, !machines[place].hasData, machines[place].flags == .peers { warned.insert(place) }
+            // A new directory waits for every listed peer, so it needs no head start of the data.
+            let waits = hasStartedData || machines[place].directory == .fresh && machines.contains(where: \.hasData)
+            if waits, !machines[place].hasData, machines[place].flags == .peers { warned.insert(place) }
             hasStartedData = hasStartedData || machines[place].hasData
-            try watch(forMilliseconds: pick([0, 0, 5, 1_500]))
+            try watch(forMilliseconds: pick([0, 0, 5, 1_500, 4_000]))
         }
         try watch(forMilliseconds: 100)
     }
@@ -184,6 +186,10 @@ private final class Site {
         for elapsed in stride(from: 0, to: milliseconds, by: 500) {
             for node in simulation.nodes where node.isRunning && !node.isPaused {
                 reads.append((node.place, simulation.submit(.get("old"), to: node.place)))
+                if node.replica?.raft.isFormed == false, node.peers?.isEmpty == false {
+                    let stale = simulation.submit(.get("old", .stale), to: node.place)
+                    reads.append((node.place, stale))
+                }
                 node.nextDiagnostics = .never
             }
             simulation.run(forMilliseconds: min(500, milliseconds - elapsed))

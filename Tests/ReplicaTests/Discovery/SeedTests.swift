@@ -39,12 +39,11 @@ import Tiers
     @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func whoJoinedASeedCountsAfterACrash(seed: UInt64) throws {
         let simulation = seeded(seed: seed)
-        simulation.start(0)
-        simulation.start(1)
+        simulation.startAll()
         try #require(simulation.run(withinMilliseconds: 10_000) { simulation.leader != nil }, "\(simulation.troubles)")
         simulation.run(forMicroseconds: seed * 100)
-        for place in 0...1 { simulation.crash(place) }
-        for place in 0...1 { simulation.start(place) }
+        for place in 0...2 { simulation.crash(place) }
+        simulation.startAll()
         try #require(simulation.run(withinMilliseconds: 10_000) { simulation.leader != nil }, "\(simulation.troubles)")
         try simulation.put("key", "value", at: 0)
     }

@@ -158,26 +158,41 @@ import Tiers
         let claimed = (1...3).map { PeerSpecification(nodeID: "n\($0)", address: "n\($0):1") }
         func isSecond(_ id: ClusterID) -> Bool {
             Configuration(clusterID: id, members: [Member(number: 1, nodeID: "n1", address: "n1:1", instance: own)])
-                .isSecondCluster(at: own, claimedBy: "n2", members: claimed, isCertain: true)
+                .isSecondCluster(at: own, of: claimed)
         }
         #expect(isSecond(id.markedAsFounded) && !isSecond(id))
     }
 
-    /// nats-server 2792: all nodes restart, and those with empty disks come first.
-    @Test(.slow, arguments: [(3, Flags.allPeers, 3), (5, .firstPeers, 5), (5, .allPeers, 4)])
-    func aMajorityOfEmptyDisksIsStoppedByTheOthers(count: Int, flags: Flags, returning: Int) throws {
+    /// nats-server 2792: all nodes restart, and those with empty disks come first. They list only each other.
+    @Test(.slow) func aMajorityOfEmptyDisksIsStoppedByTheOthers() throws {
+        let count = 5
         let simulation = try Self.cluster(count)
         let wiped = 0...(count / 2)
         for node in simulation.nodes { simulation.crash(node.place) }
         for place in wiped {
             simulation.wipe(place)
-            Self.set(flags, of: simulation.nodes[place], simulation.nodes[0], simulation.nodes[0], simulation)
+            Self.set(.firstPeers, of: simulation.nodes[place], simulation.nodes[0], simulation.nodes[0], simulation)
             simulation.start(place)
         }
         try simulation.wait { wiped.allSatisfy(simulation.isReady) }
-        for place in wiped.count..<returning { simulation.start(place) }
+        for place in wiped.count..<count { simulation.start(place) }
         try simulation.wait { wiped.allSatisfy(simulation.isSuspended) }
         #expect(try simulation.hasOnDisk("key", at: wiped.count) && !simulation.isSuspended(wiped.count))
+    }
+
+    @Test(.slow, arguments: [3, 5]) func aMajorityOfEmptyDisksWaitsForItsListedPeers(count: Int) throws {
+        let simulation = try Self.cluster(count)
+        let wiped = 0...(count / 2)
+        for node in simulation.nodes { simulation.crash(node.place) }
+        for place in wiped {
+            simulation.wipe(place)
+            Self.set(.allPeers, of: simulation.nodes[place], simulation.nodes[0], simulation.nodes[0], simulation)
+            simulation.start(place)
+        }
+        simulation.run(forMilliseconds: 20_000)
+        for place in wiped { #expect(try !simulation.serves(place)) }
+        simulation.start(count - 1)
+        try simulation.wait { wiped.allSatisfy { simulation.reason($0).contains("raftctl replace") } }
     }
 
     enum Absence: CaseIterable { case down, downAndAlone, cutOff }

@@ -18,7 +18,7 @@ import Tiers
         return settings
     }
 
-    private static let value = String(repeating: "v", count: 200)
+    static let value = String(repeating: "v", count: 200)
 
     @Test(.slow) func theLogStaysBounded() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
@@ -75,12 +75,10 @@ import Tiers
         #expect(simulation.elections == 1, "\(simulation.troubles)")
     }
 
-    /// Two of three have formed the cluster, and their log begins late when the third comes.
+    /// The log of the other two begins late when the third member returns.
     @Test(.slow) func anEmptyNodeGetsASnapshot() throws {
         let simulation = Simulation(SnapshotTests.eager, seed: 2)
-        simulation.start(0)
-        simulation.start(1)
-        try #require(simulation.run(withinMilliseconds: 5000) { simulation.leader != nil }, "\(simulation.troubles)")
+        try simulation.form(without: 2)
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: 0) }
         #expect(try #require(simulation.leader?.replica).log.firstIndex > 100)
         simulation.start(2)

@@ -56,8 +56,7 @@ public struct Trial {
         settings.replica.healing.replacementMilliseconds = 1_000
         if seed % 4 >= 2 { settings.replica.healing.learnerExpiryMilliseconds = 1_000 }
         settings.replica.purge.delayMilliseconds = 1_000
-        if seed % 7 == 3 { settings.replica.purge.deadlineMilliseconds = 12_000 }
-        if seed % 7 == 4 { settings.replica.purge.defaultDeadlineMilliseconds = 12_000 }
+        if seed % 7 == 3 || seed % 7 == 4 { settings.replica.purge.deadlineMilliseconds = 12_000 }
         // Tiny packs would exhaust a small limit, since each takes a block of the disk.
         if settings.replica.contents.maxSize == .max {
             settings.replica.archive.idleMilliseconds = random.pick([0, 0, 500])

@@ -1,8 +1,9 @@
 """Three nodes find each other, whichever flags people give them."""
 
 from testbed.support.callers import api
+from testbed.support.healing import wait_unready
 from testbed.support.nodes import start
-from testbed.support.waiting import wait_status, wait_voters
+from testbed.support.waiting import wait_logged, wait_status, wait_voters
 
 
 def expect_one_cluster(cluster):
@@ -58,3 +59,19 @@ def test_before_there_is_a_cluster_the_status_shows_the_list(new_cluster):
     assert status["peers"] == addresses(cluster)[1:]
     assert sorted(status["peer_addrs"]) == ["node1", "node2", "node3"]
     assert status.get("cluster_id") is None
+
+
+def test_two_wiped_members_wait_for_the_third(cluster):
+    *wiped, third = cluster.nodes
+    assert api(third).put("key", "value").status == 201
+    for node in cluster.nodes:
+        node.kill()
+    for node in wiped:
+        node.wipe()
+    start(*wiped)
+    for node in wiped:
+        wait_logged(node, f"waits for {third.node_id}@{third.cluster_address}")
+        assert api(node).get("key", stale=True).status == api(node).put("key", "other").status == 503
+    start(third)
+    for node in wiped:
+        wait_unready(node, f"raftctl replace {node.node_id}")

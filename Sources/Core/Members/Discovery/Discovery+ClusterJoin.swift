@@ -108,10 +108,13 @@ extension Discovery {
     /// same members.
     private func formWith(_ sender: Identity, _ answer: HelloResponse, now: Instant) {
         guard let clusterJoin, let target = clusterJoin.target else { return }
-        let isDecided = if case .ready = formation?.formation.state { true } else { false }
-        let hasOwnList = formation?.formation.needsEverybody ?? false
-        guard !isDecided, !hasOwnList, !clusterJoin.hasMetCluster, !clusterJoin.asLearner, !answer.peers.isEmpty else {
+        let isDecided = formation?.formation.state.isReady == true
+        guard !isDecided, !hasPeers, !clusterJoin.hasMetCluster, !clusterJoin.asLearner, !answer.peers.isEmpty else {
             if clusterJoin.hasMetCluster { self.clusterJoin?.askAnother() }
+            if formerCluster != .none || settings.join == nil {
+                let news = "it waits for an existing cluster, but the peer that it has asked is empty too"
+                return note("\(news). \(Formation.Reason.lostClusterAdvice)", .warning, isSlow: false, now: now)
+            }
             if let advice = joinChain.advice { return note(advice, .warning, isSlow: false, now: now) }
             return note("\(target) belongs to no cluster yet; retrying", .info, isSlow: false, now: now)
         }

@@ -9,12 +9,16 @@ extension Discovery {
         // A node whose log holds an entry waits for a leader instead.
         if !view.hasEntries { askPeers(now: now) }
         if case .refused? = formation?.formation.state { handle(.expectsCluster) }
-        if !view.hasEntries, postponeFormation() { return }
+        if !view.hasEntries, standing == .renamed, formation?.formation.cluster == nil { return }
         guard let state = formation?.takeNews(now: now) else { return }
+        if !view.hasEntries, !state.isReady { withdrawBootstrap() }
         switch state {
-        case .gathering: break
+        case .gathering: if !view.hasEntries, let progress = formation?.describe() { report(.info, progress) }
         case .ready(let configuration):
-            reportMet(configuration)
+            if !isBootstrapped {
+                report(.info, "forming a cluster of \(configuration.members.map(\.name).joined(separator: ", "))")
+            }
+            isBootstrapped = true
             outputs.append(.engine(.bootstrap(configuration)))
         case .awaitingLeader(let mayVote):
             report(.info, "the peers have formed a cluster; waiting for its leader")
@@ -37,28 +41,10 @@ extension Discovery {
         }
     }
 
-    /// Returns true if no cluster may form now, whatever majority has met.
-    private func postponeFormation() -> Bool {
-        guard let current = formation?.formation else { return false }
-        let hasFindings = current.peers.contains { findings.concern($0.address) }
-        if hasFindings {
-            handle(.expectsCluster)
-            withdrawBootstrap()
-        }
-        // A peer that is merely starting is usual.
-        reportWait(findings.conflicts.isEmpty ? nil : awaitedPeer)
-        switch current.state {
-        case .awaitingLeader, .refused: return false
-        // The response of a peer that is starting may come after those of a majority.
-        case .gathering, .ready: return hasFindings || standing == .renamed || !current.hasTriedAll
-        }
-    }
-
     /// Ends this node's part in the election for a new cluster.
     func withdrawBootstrap() {
-        guard reported.hasMetMajority else { return }
-        reported.hasMetMajority = false
-        formation?.forgetNews()
+        guard isBootstrapped else { return }
+        isBootstrapped = false
         outputs.append(.engine(.bootstrap(.none)))
     }
 
@@ -73,13 +59,6 @@ extension Discovery {
         for hello in due { send(hello, .hello(address: hello.recipientAddress)) }
     }
 
-    /// Reports the members once: later answers only add details.
-    private func reportMet(_ configuration: Configuration) {
-        guard !reported.hasMetMajority else { return }
-        reported.hasMetMajority = true
-        report(.info, "a majority is in contact; members: \(configuration.members.map(\.name).joined(separator: ", "))")
-    }
-
     func receiveHello(_ response: HelloResponse, header: PeerHeader, address: String, _ view: View) {
         // An entry has arrived since the question: a late answer may say that this node is no member, and it waits for a leader now.
         guard !view.hasEntries, !view.isStopping else {
@@ -87,10 +66,6 @@ extension Discovery {
             return
         }
         formation?.answered(address, response, header: header)
-        findings.noteResponse(from: header.clusterID, at: address)
-        guard header.clusterID != .none else { return }
-        findings.confirm(
-            PeerConflict(.empty, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID))
     }
 
     public func answer(_ hello: Hello, _ header: PeerHeader, _ view: View) -> HelloResponse {

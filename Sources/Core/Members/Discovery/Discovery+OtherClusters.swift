@@ -46,6 +46,17 @@ extension Discovery {
             """)
     }
 
+    /// Another process has responded with this node's instance. The one at the member's address is the original.
+    public func noteTwin(at address: String, _ view: View) {
+        // A copy of a cluster of one shares no votes with it.
+        guard view.configuration.member(of: identity.instance)?.address == address, !isOnlyMember(view),
+            !standing.isFinal
+        else { return }
+        handle(.foundOriginal)
+        report(.error, "the data directory is a copy, and its original runs at \(address): stopping")
+        outputs.append(.restart(after: CopyFile.operations))
+    }
+
     /// True if this empty node is bound for one cluster, and another looks for a member's disk at its address.
     /// That one must not take it for the member's new disk.
     private func isMistakenForMember(by header: PeerHeader) -> Bool {

@@ -69,7 +69,7 @@ extension Discovery {
         switch standing {
         case .provisional: settings.join?.target
         case .joining: clusterJoin?.target ?? formation?.formation.cluster?.peer.address
-        case .forming, .replacing, .renamed, .checking, .apart, .member, .removed, .restarting, .suspended: nil
+        case .forming, .replacing, .renamed, .checking, .apart, .member, .removed, .restarting, .suspended, .copy: nil
         }
     }
 

@@ -30,7 +30,7 @@ extension Discovery {
         if isEmpty, formerCluster == .none, !predecessors.isEmpty { handle(.foundPredecessor) }
         let targets = settings.join.map { [$0.target] } ?? (settings.healing.joinsPeers ? listedAddresses : [])
         if isEmpty, view.hasEntries, !Set(targets).isSubset(of: listedNodes.ownAddresses) { handle(.startedToJoin) }
-        if isJoining || settings.healing.joinsPeers { handle(.expectsCluster) }
+        if isJoining || hasPeers { handle(.expectsCluster) }
         noteLog(view)
     }
 
@@ -63,6 +63,7 @@ extension Discovery {
         case .restarting where isStartingAfresh:
             "node \(identity.nodeID) is restarting to form a cluster with its --peers; retry later"
         case .restarting: "node \(identity.nodeID) is restarting to join cluster \(takeover.inviter); retry later"
+        case .copy: "node \(identity.nodeID) runs on a copy of a member's data directory, and is stopping"
         case .checking: "node \(identity.nodeID) is asking its listed peers for their cluster; retry later"
         case .provisional, .renamed, .apart, .suspended: trouble?.description
         }
@@ -83,7 +84,7 @@ extension Discovery {
                 return .apartFromUnused(identity.nodeID, unused)
             }
             return (currentConflict ?? findings.conflicts.first).map { .apart(identity.nodeID, $0, command: join) }
-        case .forming, .joining, .replacing, .checking, .member, .removed, .restarting: return nil
+        case .forming, .joining, .replacing, .checking, .member, .removed, .restarting, .copy: return nil
         }
     }
 
@@ -93,7 +94,7 @@ extension Discovery {
     }
 
     /// The problem of a node that only a listed peer's response can release; `nil` if there is none, or another.
-    var awaitedPeer: Trouble? {
+    private var awaitedPeer: Trouble? {
         guard !findings.isEmpty, currentConflict == nil else { return nil }
         if let conflict = findings.conflicts.first(where: { $0.kind != .founder }) {
             return .awaitsPeer(identity.nodeID, at: conflict.address, .hadCluster)

@@ -46,11 +46,6 @@ extension Discovery {
             return (.founder, mayStartAfresh(view) ? survey.formation.otherMembers : [])
         }
         if let survey, isStartingAfresh { return (.founder, survey.formation.otherMembers) }
-        if standing == .removed || standing == .suspended {
-            // A nameless entry would mean that the cluster awaits a founder.
-            let named = view.configuration.members.filter { $0.nodeID != nil }
-            return (.waiting, named.map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) })
-        }
         guard !standing.isWithdrawn else { return (.waiting, []) }
         guard view.isFormed else {
             guard let formation, !isJoining, !settings.healing.joinsPeers else { return (.waiting, []) }
@@ -101,10 +96,6 @@ extension Discovery {
             if takeover.hasData, findings[address] == nil { askForData(at: address) }
             findings.confirm(
                 PeerConflict(kind, nodeID: header.sender.nodeID, address: address, cluster: header.clusterID))
-        }
-        if peer.kind != .founder, peer.peers.contains(where: { $0.nodeID == nil }), mayStartAfresh(view) {
-            // That cluster awaits a founder whose ID it does not know, so its leader sends no invitation.
-            startAfresh(view)
         }
     }
 

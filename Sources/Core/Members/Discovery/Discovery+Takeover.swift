@@ -45,7 +45,7 @@ extension Discovery {
         }
         guard settings.acceptsInvitations else { return "serves MCP on stdin and stdout. Start it with --join instead" }
         if case .refused(.stranger(_, let met))? = formation?.formation.state, !view.hasEntries {
-            let isListed = met.id == cluster || findings.conflicts.contains { $0.cluster == cluster }
+            let isListed = formation?.formation.hasPeer(in: cluster) == true
             return isListed ? nil : "has --peers that lead to another cluster, \(met.id). Correct its --peers"
         }
         guard view.isFormed || formsAlone else {
@@ -117,8 +117,7 @@ extension Discovery {
                 guard isOwnCluster, view.configuration.isMember(header.sender.instance) else { break }
                 suspend(because: "\(header.sender) has found that this is a second cluster")
             case .claim(let members, let isCertain):
-                let isSecond: Bool = view.configuration.isSecondCluster(
-                    at: identity.instance, claimedBy: header.sender.nodeID, members: members, isCertain: isCertain)
+                let isSecond: Bool = isCertain && view.configuration.isSecondCluster(at: identity.instance, of: members)
                 // An empty node accepts an invitation instead.
                 if isSecond, !isOwnCluster, objection(toJoining: header.clusterID, view) != nil {
                     suspend(claimedBy: header)

@@ -10,6 +10,8 @@ public final class Discovery {
     /// The cluster address that this node gives to its peers.
     public let address: String
     let isAddressExplicit: Bool
+    /// True with `--peers`.
+    let hasPeers: Bool
     /// A node may try both; both are `nil` once it belongs to a cluster.
     var formation: FormationDriver?
     var clusterJoin: ClusterJoin?
@@ -26,8 +28,10 @@ public final class Discovery {
     /// The cluster that knows this node with another disk, which is lost.
     var formerCluster: ClusterID
     public internal(set) var standing = Standing.forming
+    /// True while the engine has the configuration of a new cluster.
+    var isBootstrapped = false
     /// The last reports, so that only news is logged.
-    var reported: (hasMetMajority: Bool, otherClusters: Trouble?, wait: Trouble?) = (false, nil, nil)
+    var reported: (otherClusters: Trouble?, wait: Trouble?)
     var reportedForeign: (cluster: ClusterID, next: Instant) = (.none, .zero)
     /// True once the node neither forms, joins nor surveys, which is final. It spares each turn those checks.
     private var isSettled = false
@@ -42,6 +46,7 @@ public final class Discovery {
         predecessors = settings.predecessors
         hasRemovalFile = start.wasRemoved
         let peers = start.formation.peers.map(\.address)
+        hasPeers = !peers.isEmpty
         listedNodes = ListedNodes(peers + (settings.join.map { [$0.target] } ?? []))
         findings = PeerFindings(stored: start.conflicts, listed: listedNodes.addresses, hasData: start.hasData)
         // `--join` overrides an invitation, since the inviting cluster may be gone.
@@ -54,7 +59,7 @@ public final class Discovery {
             clusterJoin = ClusterJoin(settings.join, peers: peers, seed: seed ^ 0x6A6F_696E)
             clusterJoin?.hasMetCluster = !mayForm || start.formation.membershipRecord != nil
             if let inviter { clusterJoin?.prefer(inviter) }
-            if mayForm, !peers.isEmpty { formation = FormationDriver(start.formation) }
+            if mayForm, hasPeers { formation = FormationDriver(start.formation) }
         } else if !view.isFormed {
             formation = FormationDriver(start.formation.listing(view.configuration))
         }
@@ -124,13 +129,9 @@ public final class Discovery {
         }
     }
 
-    /// - Parameter isStarting: true if the recipient has responded that it is still reading its directory.
-    public func failed(_ purpose: Purpose, reason: String, isStarting: Bool, _ view: View, now: Instant) {
+    public func failed(_ purpose: Purpose, reason: String, _ view: View, now: Instant) {
         switch purpose {
-        case .hello(let address):
-            formation?.failed(address, reason: reason)
-            findings.noteFailure(at: address)
-            if isStarting, !view.hasEntries { findings.noteStarting(at: address) }
+        case .hello(let address): formation?.failed(address, reason: reason)
         case .knock: joinAnswered(.unreachable(reason: reason), now: now)
         case .greeting(let address):
             if address == takeover.request?.target, takeover.request?.isAsking == false, standing == .provisional {
@@ -143,9 +144,9 @@ public final class Discovery {
 
     /// The reason why this node belongs to no cluster yet; `nil` for a member.
     func progress(hasMembers: Bool) -> String? {
-        if !hasMembers, isForming, let awaitedPeer { return awaitedPeer.description }
         if !hasMembers, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
-            return joinInstructions(for: cluster)
+            guard formation?.isUnreachable(cluster.peer.address) == true else { return joinInstructions(for: cluster) }
+            return Trouble.awaitsPeer(identity.nodeID, at: cluster.peer.address, .hadCluster).description
         }
         guard isJoining || isForming && !hasMembers else { return nil }
         let states = [clusterJoin?.state, formation?.describe()].compactMap(\.self)

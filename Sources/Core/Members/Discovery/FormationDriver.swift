@@ -1,17 +1,18 @@
 import Bytes
+import Diagnostics
 import Raft
 
 /// The schedule of an empty node's questions to its peers. `Formation` judges the answers.
 struct FormationDriver {
-    /// The time for which lists must differ before the operator is told: at first no node knows which entry of its own list is itself.
+    /// The time before a wait is reported: peers start in any order, and at first no node knows its own entry in its list.
     private static let patienceMilliseconds: UInt64 = 1000
     private(set) var formation: Formation
     private var isAsked: [Bool]
-    private(set) var failures: [String?]
+    private var failures: [String?]
     private(set) var deadline = Instant.zero
-    private(set) var reportedState: Formation.State?
-    /// The time since which the peers have had other members.
-    private var disagreesSince: Instant?
+    private var reportedState: Formation.State?
+    /// The time since which peers have been missing, or have had other members.
+    private var waitsSince: Instant?
 
     init(_ formation: Formation) {
         self.formation = formation
@@ -56,35 +57,32 @@ struct FormationDriver {
     /// The state, if it has changed since the last call.
     mutating func takeNews(now: Instant) -> Formation.State? {
         let state = formation.state
-        if case .refused(.differentMembers) = state {
-            disagreesSince = disagreesSince ?? now
-        } else {
-            disagreesSince = nil
+        switch state {
+        case .gathering, .refused(.differentMembers), .refused(.listsNobody): waitsSince = waitsSince ?? now
+        case .ready, .awaitingLeader, .refused: waitsSince = nil
         }
-        let isTransient = disagreesSince.map { now.milliseconds(since: $0) < Self.patienceMilliseconds } ?? false
+        let isTransient = waitsSince.map { now.milliseconds(since: $0) < Self.patienceMilliseconds } ?? false
         guard state != reportedState, !isTransient else { return nil }
         reportedState = state
         return state
     }
 
-    /// Makes the present state news again.
-    mutating func forgetNews() { reportedState = nil }
-
-    private static func text(_ state: Formation.State) -> String {
-        switch state {
-        case .gathering(let heard, let needed): "\(heard) of \(needed) required members are in contact"
-        case .ready: "a majority is in contact; waiting for an election"
-        case .awaitingLeader: "the peers have formed a cluster; no contact with its leader yet"
-        case .refused(let reason): reason.description
-        }
-    }
+    /// True if the last hello to this address has failed.
+    func isUnreachable(_ address: String) -> Bool { place(of: address).flatMap { failures[$0] } != nil }
 
     func describe() -> String {
-        let unheard = failures.indices.compactMap { place in
-            failures[place].map { "\(formation.peers[place]) unreachable \(Printable.parenthesized($0))" }
+        switch formation.state {
+        case .ready: return "all members are in contact; waiting for an election"
+        case .awaitingLeader: return "the peers have formed a cluster; no contact with its leader yet"
+        case .refused(let reason): return reason.description
+        case .gathering:
+            let awaited = formation.awaited.map { place in
+                "\(formation.peers[place])\(failures[place].map { " \(Printable.parenthesized($0))" } ?? "")"
+            }
+            return """
+                a new cluster forms only when every listed peer has reported that it is empty, so it waits for \
+                \(awaited.joined(separator: ", ")). \(Trouble.awaitedPeerCure)
+                """
         }
-        let isIncomplete = formation.needsEverybody && !unheard.isEmpty
-        let remedy = isIncomplete ? ["if a peer is gone for good, remove it from --peers on all nodes"] : []
-        return ([FormationDriver.text(formation.state)] + unheard + remedy).joined(separator: "; ")
     }
 }

@@ -1,7 +1,7 @@
 import Raft
 
-/// The responses of listed peers that keep a node from forming a cluster, or from serving its cluster of one (decision
-/// 0061). A finding ends only by another response from its address.
+/// The responses of listed peers that keep a node from serving its cluster of one (decision 0061).
+/// A finding ends only by another response from its address.
 struct PeerFindings {
     /// At most one for each address, sorted by address.
     private(set) var conflicts: [PeerConflict]
@@ -24,8 +24,6 @@ struct PeerFindings {
     var mayInvolveData: Bool { !starting.isEmpty || conflicts.contains { $0.kind != .founder } }
 
     subscript(address: String) -> PeerConflict? { conflicts.first { $0.address == address } }
-
-    func concern(_ address: String) -> Bool { self[address] != nil || starting.contains(address) }
 
     mutating func noteStarting(at address: String) {
         if !starting.contains(address) { starting.append(address) }

@@ -42,7 +42,7 @@ struct PeerSurvey {
     /// The first address in `--peers` that is not known to be empty.
     var undecided: String? { formation.otherMembers.first { !empty.contains($0.address) }?.address }
 
-    /// True if every peer is empty, and enough of them would form a cluster with the same members.
+    /// True if every peer is empty, and would form a cluster with the same members.
     var hasFounders: Bool {
         guard undecided == nil, case .ready(let configuration) = formation.state else { return false }
         return configuration.members.count > 1

@@ -9,24 +9,14 @@ extension Configuration {
     }
 
     /// True if members of the claimant's cluster formed this one after they had lost their disks.
-    /// - Parameters:
-    ///   - own: the node that was claimed.
-    ///   - claimant: the sender's node ID.
-    public func isSecondCluster(
-        at own: InstanceID, claimedBy claimant: String, members claimed: [PeerSpecification], isCertain: Bool
-    ) -> Bool {
+    /// - Parameter own: the node that was claimed.
+    public func isSecondCluster(at own: InstanceID, of claimed: [PeerSpecification]) -> Bool {
         let bound: [Member] = members.filter { $0.instance != nil }
         // A joining node replays configurations from before its time.
         guard clusterID.isMarkedAsFounded, isMember(own), let oldest = bound.first, claimed.count > bound.count else {
             return false
         }
-        func isClaimed(_ member: Member) -> Bool {
-            claimed.contains { $0.address == member.address && (member.nodeID ?? $0.nodeID) == $0.nodeID }
-        }
-        let address: String? = claimed.first { $0.nodeID == claimant }?.address
-        let awaitsClaimant: Bool = members.contains {
-            $0.instance == nil && !$0.isLearner && ($0.nodeID == nil ? $0.address == address : $0.nodeID == claimant)
-        }
-        return (isCertain || awaitsClaimant) && (oldest.instance == own || isClaimed(oldest))
+        return oldest.instance == own
+            || claimed.contains(PeerSpecification(nodeID: oldest.nodeID, address: oldest.address))
     }
 }

@@ -28,10 +28,9 @@ public struct Reminders: Sendable {
         last[member.number] = (node.sender.instance, now.advanced(byMilliseconds: Self.intervalMilliseconds))
         // A founder that the cluster has never heard from has lost no disk.
         let isMember = member.instance != nil || members.isVacant(member.number)
-        let isCertain = isCertain(of: member, members, unconfirmed: unconfirmed, sightings, now: now)
-        let invitation = Invitation(address: address, recipientTerm: node.term, isMember: isMember)
-        return (isCertain ? [.invite(invitation)] : [])
-            + (isMember ? [.suspend(.claim(members: members.claimedMembers, isCertain: isCertain))] : [])
+        guard isCertain(of: member, members, unconfirmed: unconfirmed, sightings, now: now) else { return [] }
+        return [.invite(Invitation(address: address, recipientTerm: node.term, isMember: isMember))]
+            + (isMember ? [.suspend(.claim(members: members.claimedMembers, isCertain: true))] : [])
     }
 
     /// False if the others may have removed this node without its knowledge, and then that member too.

@@ -65,6 +65,9 @@ extension Replica {
     }
 
     func searchAnswered(_ answer: HelloResponse, _ header: PeerHeader, at address: String, now: Instant) {
+        if header.sender.instance == identity.instance, answer.address != discovery.address {
+            discover(now: now) { discovery.noteTwin(at: address, $0) }
+        }
         let found = AddressBook.Answer(
             address: address, instance: header.sender.instance, advertised: answer.address,
             isExplicit: answer.isAddressExplicit)

@@ -66,11 +66,10 @@ extension Replica {
         let mark = stateMachine.purges.mark
         if purge.mark?.index != mark.index { purge.mark = (mark.index, now) }
         let waited = now.milliseconds(since: purge.mark?.since ?? now)
-        let includesHistory = settings.purge.deadlineMilliseconds != nil
         // A single node has no mark until a command raises its format. A mark in the future is from a wrong clock.
         let isDue =
             mark.index == 0
-            ? includesHistory || waited >= PurgeSettings.firstMarkMilliseconds
+            ? waited >= settings.purge.firstMarkMilliseconds
             : max(wallClock, mark.timestamp) - min(wallClock, mark.timestamp) >= settings.purge.intervalMilliseconds
         let isNew = isDue || stateMachine.purges.requested > stateMachine.purges.evictedThrough
         let isUnfinished = stateMachine.purges.isRequested || purge.packs.obstacle != nil
@@ -83,9 +82,7 @@ extension Replica {
         let isPartial = pass.failure != nil
         purge.packs = (pass.failure, now.advanced(byMilliseconds: 2 * settings.purge.delayMilliseconds))
         guard isNew || !isPartial else { return }
-        attempt(
-            .purge,
-            .purge(.run(mark: mark.index, includesHistory: includesHistory, isPartial: isPartial)), now: now)
+        attempt(.purge, .purge(.run(mark: mark.index, includesHistory: true, isPartial: isPartial)), now: now)
     }
 
     /// A stage is abandoned if it has had no batch since the mark, nor for six purge delays.
@@ -171,7 +168,8 @@ extension Replica {
     }
 
     private func purgeTrouble(now: Instant) -> Trouble? {
-        if settings.purge.deadlineMilliseconds != nil || settings.maxSessionSize != nil, !mayLog(format: .format8),
+        let hasOwnDeadline = settings.purge.deadlineMilliseconds != PurgeSettings.defaultDeadlineMilliseconds
+        if hasOwnDeadline || settings.maxSessionSize != nil, !mayLog(format: .format8),
             formatHold(below: .format8) != nil
         {
             return .needsFormat8(

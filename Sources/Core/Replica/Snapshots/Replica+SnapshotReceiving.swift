@@ -35,7 +35,7 @@ struct SnapshotReceiver {
     var hasFile = false
     var nextLoad: UInt64 = 1
     /// The reason why the last one could not be taken, and the last index applied at that time.
-    var trouble: (reason: String, lastApplied: LogIndex)?
+    var trouble: (reason: String, lacksSpace: Bool, lastApplied: LogIndex)?
 
     var isInstalling: Bool { if case .installing = phase { true } else { false } }
 
@@ -179,7 +179,7 @@ extension Replica {
         if case .removing(job.id) = receiver.phase { receiver.phase = .taking }
         guard case .writing(job.id, _, let header, let token) = receiver.phase else { return }
         receiver.writeFailed(job.operations, completed: completed)
-        refuseSnapshot(reason)
+        refuseSnapshot(reason, lacksSpace: true)
         answer(.noSpace, to: header, token: token)
         takeQueuedChunks(now: now)
     }
@@ -194,11 +194,11 @@ extension Replica {
                 .bulk, [.remove(path: SnapshotFile.receivingPath), .syncDirectory(path: SnapshotFile.directory)]))
     }
 
-    func refuseSnapshot(_ reason: String) {
+    func refuseSnapshot(_ reason: String, lacksSpace: Bool = false) {
         if receiverTrouble == nil {
             report(.warning, "cannot install the leader's snapshot: \(reason). Retrying until it succeeds")
         }
-        receiver.trouble = ("cannot install the leader's snapshot: \(reason)", stateMachine.lastApplied)
+        receiver.trouble = ("cannot install the leader's snapshot: \(reason)", lacksSpace, stateMachine.lastApplied)
     }
 
     // MARK: The whole

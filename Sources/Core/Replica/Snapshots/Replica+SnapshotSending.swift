@@ -89,7 +89,7 @@ extension Replica {
     func startSnapshotTransfers(to members: [Member.Number], now: Instant) {
         for member in members {
             // A new leader may still be making the snapshot durable that its own log begins with, or its state may be corrupt.
-            guard let newest = snapshots.newest, !receiver.isInstalling, !isCorrupt else {
+            guard let newest = snapshots.newest, !snapshots.isDamaged, !receiver.isInstalling, !isCorrupt else {
                 raft.step(.snapshotFailed(to: member), now: now)
                 continue
             }
@@ -208,8 +208,14 @@ extension Replica {
         guard raft.isLeader, let place = snapshotTransfers.place(of: read.member, number: read.transfer),
             snapshotTransfers[place].isReading
         else { return }
-        guard let bytes, bytes.count == read.count else {
-            return giveUp(snapshotTransfers[place], "\(read.path) cannot be read at offset \(read.offset)", now: now)
+        let snapshot = snapshotTransfers[place].snapshot
+        let whole = bytes?.count == read.count ? bytes : nil
+        guard snapshots.verify(whole, at: read.offset, of: snapshot), let bytes else {
+            report(.error, "\(read.path) is damaged, and is replaced by a new snapshot. Check this node's disk")
+            for transfer in snapshotTransfers.all where transfer.snapshot == snapshot {
+                giveUp(transfer, "its file is damaged", now: now)
+            }
+            return
         }
         snapshotTransfers[place].isReading = false
         send(bytes, of: snapshotTransfers[place])
@@ -232,7 +238,7 @@ extension Replica {
 
     /// Restarts transfers with the newest snapshot if their own keeps too much of the log.
     func restartTransfersThatHoldTooMuch(now: Instant) {
-        guard let newest = snapshots.newest else { return }
+        guard let newest = snapshots.newest, !snapshots.isDamaged else { return }
         for transfer in snapshotTransfers.all
         where log.bytes(after: transfer.snapshot.position.index) > retainedBytes(of: transfer) {
             send([], of: snapshotTransfers.begin(newest, to: transfer.member, now: now))

@@ -21,7 +21,7 @@ extension Replica {
         // An abandoned transfer leaves its file behind, also after the node has caught up from the log.
         let isReceiving = receiver.isInstalling || receiver.key?.position.index ?? 0 > stateMachine.lastApplied
         return isErasing || isStopping || isDiskFull || storage.lacksNextSegment || snapshots.trouble != nil
-            || isReceiving || !snapshotTransfers.snapshotsInUse.isEmpty
+            || snapshots.isDamaged || isReceiving || !snapshotTransfers.snapshotsInUse.isEmpty
     }
 
     /// Begins a snapshot when one is due, and has it written when its entries are durable.
@@ -33,7 +33,7 @@ extension Replica {
             effects.append(.writeSnapshot(writer))
         }
         for stored in snapshots.takeUnneeded(inUse: snapshotTransfers.snapshotsInUse) {
-            remove(stored.path)
+            emitJob(.side, [.remove(path: stored.path), .syncDirectory(path: SnapshotFile.directory)])
         }
     }
 
@@ -43,7 +43,7 @@ extension Replica {
     /// stay.
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
-        guard applied > 0 else { return false }
+        guard applied > 0, !snapshots.isDamaged else { return snapshots.isDamaged }
         if snapshots.trouble != nil || snapshots.newestIndex < cleanup.snapshotIndex { return true }
         if isDiskFull || (storage.lacksNextSegment || receiverTrouble != nil) && log.isWorthCompacting,
             log.segmentCount(through: stateMachine.lastApplied) > log.segmentCount(through: snapshots.newestIndex)
@@ -59,18 +59,11 @@ extension Replica {
     }
 
     func snapshotWritten(_ result: SnapshotWriter.Result, now: Instant) {
-        guard snapshots.finishWriting(result.id) else { return }
-        // A snapshot received from the leader meanwhile is newer.
-        guard result.position.index > snapshots.newestIndex else { return remove(result.path) }
-        snapshots.replaceNewest(
-            by: Snapshots.Stored(
-                position: result.position, path: result.path, size: result.size, checksum: result.checksum))
+        let stored = Snapshots.Stored(
+            position: result.position, path: result.path, size: result.size, checksum: result.checksum)
+        guard snapshots.finishWriting(result.id), snapshots.add(written: stored) else { return }
         report(.info, "snapshot of index \(result.position.index): \(result.size) bytes")
         restartTransfersThatHoldTooMuch(now: now)
-    }
-
-    private func remove(_ path: String) {
-        emitJob(.side, [.remove(path: path), .syncDirectory(path: SnapshotFile.directory)])
     }
 
     func snapshotNotWritten(_ id: UInt64, reason: String, now: Instant) {

@@ -13,8 +13,7 @@ extension Options {
         }
         return Formation(
             identity: identity, address: cluster.advertiseAddress.description,
-            isAddressExplicit: cluster.isAdvertiseAddressExplicit, peers: cluster.peers,
-            needsEverybody: cluster.join != nil || healing.joinsPeers)
+            isAddressExplicit: cluster.isAdvertiseAddressExplicit, peers: cluster.peers)
     }
 
     /// The settings of the replica.
@@ -25,7 +24,7 @@ extension Options {
         if maxStateSize == nil { settings.outgrownStateSize = MemoryLimit.ofMachine / 4 }
         settings.maxHistorySize = maxHistorySize
         settings.maxSessionSize = maxSessionSize
-        settings.purge.deadlineMilliseconds = purgeMilliseconds
+        if let purgeMilliseconds { settings.purge.deadlineMilliseconds = purgeMilliseconds }
         settings.archive.isEnabled = archives
         settings.archive.idleMilliseconds = archiveMilliseconds
         settings.archive.limits.takesShortTails = archiveMilliseconds == 0

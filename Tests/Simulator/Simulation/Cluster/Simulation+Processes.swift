@@ -28,6 +28,8 @@ extension Simulation {
         let node = nodes[place]
         guard !node.isRunning, violation == nil else { return }
         node.loadingEnd = nil
+        // discarded: the recovery reports a directory that cannot be read
+        guard (try? node.disk.size(of: CopyFile.path)) == nil else { return }
         do throws(Violation) {
             let start = try recover(node)
             if start.tornTail != nil { counters.add(.tornTailCut) }
@@ -61,8 +63,7 @@ extension Simulation {
         }
         let formation = Formation(
             identity: identity, address: node.advertisedAddress ?? node.address,
-            isAddressExplicit: node.isAddressExplicit, peers: node.peers ?? founders,
-            needsEverybody: node.joinSettings != nil || node.joinsPeers ?? settings.replica.healing.joinsPeers)
+            isAddressExplicit: node.isAddressExplicit, peers: node.peers ?? founders)
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
             inviter: format.invitation?.address,

@@ -44,9 +44,10 @@ final class PurgeLoad {
                 simulation.run(forMilliseconds: 500)
                 continue
             }
-            let mayShorten = requestsPurges || simulation.settings.replica.purge.deadlineMilliseconds != nil
-            guard mayShorten || state.purges.requested > 0 || state.purges.evictedThrough == 0 else {
-                throw Violation("a default purge has shortened the histories")
+            let isDefault =
+                simulation.settings.replica.purge.deadlineMilliseconds == PurgeSettings().deadlineMilliseconds
+            guard requestsPurges || !isDefault || state.purges.requested > 0 || state.purges.evictedThrough == 0 else {
+                throw Violation("a purge has shortened the histories before its time")
             }
             if state.purges.pendingMembers(of: state.configuration, through: index).isEmpty { return }
             if state.purges.requested < index { simulation.ask(.write(.purge(.request)), at: leader.place) { _ in } }
