@@ -79,8 +79,7 @@ public enum Daemon {
             try OperatorToken(directory: directory.path)
         }
         let runtime = try NodeRuntime(
-            driver, options, on: ports, certificates, connections: limit, operatorToken: operatorToken,
-            servesAnybody: directory.servesAnybody)
+            driver, options, on: ports, certificates, connections: limit, operatorToken: operatorToken)
         if options.cluster != nil {
             replica.announce(
                 clientAddress: runtime.clientAddress, version: Version.current,

@@ -21,12 +21,12 @@ final class NodeRuntime {
     /// - Throws: if stdin and stdout cannot be used.
     init(
         _ driver: ReplicaDriver, _ options: Options, on ports: StartupPorts, _ found: NodeCertificates?,
-        connections: ConnectionLimit, operatorToken: OperatorToken, servesAnybody: Bool
+        connections: ConnectionLimit, operatorToken: OperatorToken
     ) throws(StartFailure) {
         self.driver = driver
         server = APIServer(
             on: driver.loop, replica: driver, options: options, connections: connections,
-            operatorToken: operatorToken, servesAnybody: servesAnybody)
+            operatorToken: operatorToken)
         driver.timeline?.countConnections = { [unowned server] in server.clientPort?.openConnections ?? 0 }
         server.onShipper = { [unowned driver] in driver.noteShipper(on: $0) }
         for port in [ports.cluster, ports.client].compactMap(\.self) {

@@ -34,8 +34,6 @@ final class APIServer {
     let etcd: EtcdServer
     private let transfers: HeapTransfers
     private static let page: OperatorPage = OperatorPage(sha256: SHA256.digest)
-    /// See ``OpenDirectory``.
-    private let servesAnybody: Bool
     let streams: EventStreams
     let logStreams: LogStreams
     private let leaseWaits: LeaseWaits
@@ -54,9 +52,8 @@ final class APIServer {
 
     init(
         on loop: EventLoop, replica: any ReplicaAccess, options: Options, connections: ConnectionLimit,
-        operatorToken: OperatorToken? = nil, servesAnybody: Bool = false, times: StreamTimes = StreamTimes()
+        operatorToken: OperatorToken? = nil, times: StreamTimes = StreamTimes()
     ) {
-        self.servesAnybody = servesAnybody
         self.loop = loop
         workers = loop.workers
         self.replica = replica
@@ -100,10 +97,7 @@ final class APIServer {
         server.maxConnections = connections.clients
         server.connectionLimitAdvice = connections.advice
         server.maxLingering = connections.lingering
-        if !servesAnybody {
-            server.admission = PortProtection.admission(
-                options.security, isProtected: { [replica] in replica.isClosed })
-        }
+        server.admission = PortProtection.admission(options.security, isProtected: { [replica] in replica.isClosed })
         server.plainText = .refuse(answer: PortProtection.tlsHint)
         server.servesHTTP2 = true
         server.maxLargeBodies = 8
@@ -126,9 +120,7 @@ final class APIServer {
         server.prefersKnownClients = true
         server.isUrgent = true
         let hasAuthority = options.security.clusterAuthority != nil
-        if !servesAnybody {
-            server.admission = PortProtection.admission(options.security, isProtected: { hasAuthority })
-        }
+        server.admission = PortProtection.admission(options.security, isProtected: { hasAuthority })
         // While a cluster goes over to TLS, some of its nodes still speak without.
         server.plainText = options.security.isInsecure ? .accept : .refuse(answer: PortProtection.tlsHint)
         clusterPort = port

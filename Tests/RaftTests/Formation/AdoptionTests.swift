@@ -35,7 +35,8 @@ import Testing
 
     /// By the list that it has taken it is one of those who form.
     @Test func theNewcomerCounts() throws {
-        var world = FormationWorld([("a", "a:7", "b@B:7 c@C:7")], places: ["A:7": 0, "C:7": 1])
+        var world = FormationWorld(
+            [("a", "a:7", "b@B:7 c@C:7"), ("b", "b:7", "a@A:7 c@C:7")], places: ["A:7": 0, "B:7": 1, "C:7": 2])
         let knock = Hello(address: "c:7", isAddressExplicit: false, recipientAddress: "A:7", peers: [])
         let answer = world.nodes[0].answer(knock, from: Self.newcomer)
         #expect(world.nodes[0].state == .gathering(awaited: 2))
@@ -44,8 +45,8 @@ import Testing
             isAddressExplicit: false, listed: nil)
         world.nodes.append(try #require(adopted))
         world.askAll(rounds: 2)
-        let members = ["a@A:7#1", "b@B:7#-", "c@C:7#3"]
+        let members = ["a@A:7#1", "b@B:7#2", "c@C:7#3"]
         #expect(world.members(0) == members)
-        #expect(world.members(1) == members)
+        #expect(world.members(2) == members)
     }
 }

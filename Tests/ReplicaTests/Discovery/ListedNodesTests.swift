@@ -57,7 +57,7 @@ import Tiers
         }
         for place in 1...2 { simulation.loseDisk(of: place) }
         simulation.run(forMilliseconds: 20_000)
-        #expect(simulation.reason(0).contains("If it is gone for good, remove n2:7000 from --peers"))
+        #expect(simulation.reason(0).contains("it waits for n2:7000"))
         simulation.startAll()
         try simulation.wait { simulation.isReady(0) }
         #expect(try simulation.get("key", at: 0) == "value")
@@ -121,14 +121,17 @@ import Tiers
         #expect(try simulation.get("key", at: 0) == "old")
     }
 
-    /// Two fresh nodes may form a cluster while the third is down.
+    /// Two fresh nodes that do not list the third form a cluster while it is down.
     @Test(.slow) func theOnlyNodeWithDataIsToldToKeepIt() throws {
         let simulation = try Simulation.loneNodes(3)
         try simulation.put("key", "value", at: 0)
         simulation.kill(0)
-        for node in simulation.nodes { node.peers = nil }
+        simulation.nodes[0].peers = nil
         for place in 1...2 {
             simulation.loseDisk(of: place)
+            simulation.nodes[place].peers = [
+                PeerSpecification(nodeID: nil, address: simulation.nodes[3 - place].address)
+            ]
             simulation.start(place)
         }
         try simulation.wait { (1...2).allSatisfy(simulation.isReady) }
@@ -136,7 +139,10 @@ import Tiers
         try simulation.wait { simulation.reason(0).contains("which has no data. Keep the directory of n1") }
         try simulation.put("key", "other", at: 1)
         try simulation.wait { simulation.reason(0).contains("Find out which cluster has your data") }
-        for place in 1...2 { simulation.loseDisk(of: place) }
+        for place in 1...2 {
+            simulation.loseDisk(of: place)
+            simulation.nodes[place].peers = nil
+        }
         simulation.startAll()
         try simulation.wait { simulation.reason(0).isEmpty }
         for place in 1...2 { try simulation.change(.join(simulation.nodes[place]), at: 0) }
@@ -153,7 +159,7 @@ import Tiers
         for place in 0...1 { simulation.start(place) }
         simulation.run(forMilliseconds: 20_000)
         #expect(try (0...1).allSatisfy { try simulation.ask(.put("key", "lost"), at: $0).isUnavailable })
-        #expect(simulation.reason(0).contains("If it is gone for good, remove n3:7000 from --peers"))
+        #expect(["it waits for n3:7000", "gone for good, remove it"].allSatisfy(simulation.reason(0).contains))
         for place in 0...1 {
             simulation.nodes[place].peers = [
                 PeerSpecification(nodeID: nil, address: simulation.nodes[1 - place].address)

@@ -11,7 +11,7 @@ import Tiers
 @Suite struct ReadinessTests {
     /// The raw value is part of the reason in `/readyz`.
     enum Reason: String, CaseIterable {
-        case forming = "required members are in contact"
+        case forming = "a new cluster forms only when"
         case joining = "to join its cluster"
         case replacing = "raftctl replace"
         case provisional = "serves nothing until it has joined"
@@ -37,10 +37,10 @@ import Tiers
         /// The requests that may succeed. All others must fail.
         var served: Set<Request> {
             switch self {
-            case .joining, .replacing, .provisional, .renamed, .checking, .apart, .restarting, .removed, .suspended,
-                .stopping:
+            case .forming, .joining, .replacing, .provisional, .renamed, .checking, .apart, .restarting, .removed,
+                .suspended, .stopping:
                 []
-            case .forming, .leaderless, .obstructed: [.staleRead]
+            case .leaderless, .obstructed: [.staleRead]
             case .lostEntries, .lagging, .justStarted, .diskFull: [.staleRead, .write]
             case .stray, .unpublished, .unpromoted, .uncompacted: [.staleRead, .read, .write]
             case .corrupt: [.write]

@@ -249,6 +249,7 @@ import Tiers
         ("--advertise-addr LocalHost.:4", "127.0.0.1"), ("--advertise-addr [::1]:4", "[::1]"),
         ("--peers node1@127.0.0.1:4,b@127.0.0.1:5", "127.0.0.1"), ("--node-id localhost", "127.0.0.1"),
         ("--advertise-addr 127.0.0.1:4 --cluster-host 0.0.0.0", "0.0.0.0"), ("--advertise-addr 10.0.0.1:4", "0.0.0.0"),
+        ("--peers 127.0.0.1:5,127.0.0.1:4", "127.0.0.1"), ("--peers 10.0.0.1:4,127.0.0.1:5", "0.0.0.0"),
         ("--advertise-addr a.localhost:4", "0.0.0.0"), ("--advertise-addr 127.example.com:4", "0.0.0.0"),
     ])
     func aLoopbackAddressBindsLoopback(flags: String, host: String) throws {

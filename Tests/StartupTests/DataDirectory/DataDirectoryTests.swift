@@ -216,19 +216,6 @@ import Testing
         #expect(refusal.status == .corruption && refusal.message.contains("restart with the same flags"))
     }
 
-    /// What was built on release 0.1 goes on; each later release leaves a token in the directory.
-    @Test func aDirectoryOfTheFirstReleaseServesAnybodyForGood() throws {
-        #expect(try !DataDirectory(for: try member()).servesAnybody)
-        let format = FormatFile(nodeID: "n1", instance: .random(), clusterID: .none, logContents: .first)
-        _ = try DiskExecutor(directory: folder.at("db/cluster-n1"), keepsFilesOpen: false).perform(format.operations())
-            .get()
-        #expect(try DataDirectory(for: try member()).warnings.contains { $0.contains("comes from release 0.1") })
-        try folder.write("token", to: "db/cluster-n1/operator-token")
-        #expect(try DataDirectory(for: try member()).servesAnybody)
-        try FileManager.default.removeItem(atPath: folder.at("db/cluster-n1/serves-anybody"))
-        #expect(try !DataDirectory(for: try member()).servesAnybody)
-    }
-
     /// A crash while `FORMAT` was replaced is no reason not to start.
     @Test func leftoversOfACrashAreRemoved() throws {
         let identity = try DataDirectory(for: try member()).identity

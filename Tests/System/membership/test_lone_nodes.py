@@ -115,7 +115,7 @@ def test_empty_nodes_wait_for_the_node_with_data_through_a_power_failure(new_clu
     for node in empty:
         node.start()
     for node in empty:
-        wait_rejection(node, f"If it is gone for good, remove {first.cluster_address} from --peers")
+        wait_rejection(node, f"it waits for {first.cluster_address}")
     first.start()
     assert until_served(api(first).get, "key").text == "value"
     for node in empty:

@@ -24,20 +24,16 @@ public struct ClusterOptions: Sendable, Equatable {
         let joinsAsLearner = try settings.isOn(.joinAsLearner)
         let target = try settings.address(.join)
         let advertised = explicit ?? listed.ownAddress
+        let host = (advertised ?? listed.loopbackEntry(port: port))?.host ?? nodeID
+        // No other machine can use a loopback address. A host name does not count, since it may resolve differently there.
         let listenAddress = try settings.listenAddress(
-            .clusterHost, fallback: Self.defaultHost(advertising: advertised?.host ?? nodeID), port: port ?? 0)
+            .clusterHost, fallback: Host.isLoopback(host) ? Host.canonical(host) : "0.0.0.0", port: port ?? 0)
         guard let port else { return nil }
         self.listenAddress = listenAddress
         advertiseAddress = advertised ?? HostPort(host: nodeID, port: port)
         isAdvertiseAddressExplicit = explicit != nil
         peers = try listed.others(than: advertiseAddress)
         join = target.map { JoinOptions(target: $0, asLearner: joinsAsLearner) }
-    }
-
-    /// No other machine can use a loopback address. A host name does not count, since it may resolve differently there.
-    private static func defaultHost(advertising host: String) -> String {
-        let isLoopback = Host.canonical(host) == "localhost" || SocketAddress(ip: host, port: 0)?.isLoopback == true
-        return isLoopback ? Host.canonical(host) : "0.0.0.0"
     }
 
     /// Checks `--join`. It may name this node if there are peers, so that all nodes can have the same command line.
@@ -95,6 +91,11 @@ struct PeerList {
         peers.append((address.canonical, PeerSpecification(nodeID: id, address: address.description)))
     }
 
+    /// The nameless entry with a loopback address and this node's port, by which the members will know this node.
+    func loopbackEntry(port: UInt16?) -> HostPort? {
+        peers.first { $0.peer.nodeID == nil && $0.address.port == port && Host.isLoopback($0.address.host) }?.address
+    }
+
     /// The entries of the other nodes.
     /// - Throws: if the list contradicts `advertised`, this node's address.
     func others(than advertised: HostPort) throws(StartFailure) -> [PeerSpecification] {
@@ -111,6 +112,13 @@ struct PeerList {
     private func refusal(_ reason: String) -> StartFailure {
         guard let setting else { preconditionFailure("an empty list that is refused: \(reason)") }
         return setting.refusal(reason)
+    }
+}
+
+extension Host {
+    /// True for `localhost` and for a loopback IP address.
+    fileprivate static func isLoopback(_ host: String) -> Bool {
+        canonical(host) == "localhost" || SocketAddress(ip: host, port: 0)?.isLoopback == true
     }
 }
 

@@ -21,7 +21,9 @@ public struct LocalAccess {
         let nodeID = try Options.nodeID(settings)
         let cluster = try ClusterOptions(settings, nodeID: nodeID)
         let data = try settings.dataPath(nodeID: nodeID, isMember: cluster != nil).root
-        let directory = try data.find(NodeDirectory.name(memberID: cluster == nil ? nil : nodeID))
+        let name = NodeDirectory.name(memberID: cluster == nil ? nil : nodeID)
+        // discarded: the caller may have another token, and no home directory
+        let directory = (try? data.find(name)) ?? NodeDirectory.path(name, in: data.path)
         operatorToken = "\(directory)/\(NodeDirectory.operatorToken)"
         clusterAuthority = try settings.path(.clusterCA)
         let certificate = try settings.paths(.httpCert)

@@ -10,8 +10,6 @@ public final class DataDirectory {
     public let root: OpenFile
     /// The contents of `FORMAT` at the start.
     public let format: FormatFile
-    /// See ``OpenDirectory``.
-    public let servesAnybody: Bool
     /// Warnings about doubtful circumstances, one line each.
     public let warnings: [String]
     /// True if it is in memory, or in a folder that the system may clean up.
@@ -47,17 +45,10 @@ public final class DataDirectory {
             return try (folder.tighten(), folder.placeWarnings())
         }
         isTemporary = !place.isEmpty
-        let formatStore = FormatFileStore(directory: path)
-        let isNew = try formatStore.isNew()
-        let format = try formatStore.format(nodeID: options.nodeID, initial: options.initialFormat)
-        servesAnybody = try DiskFailure.atStart { [path] () throws(DiskFailure) in
-            try PendingRestore.finish(in: path)
-            return try OpenDirectory.isMarked(path, format, isNew: isNew)
-        }
-        warnings =
-            folder.ownerWarnings + modes + place + neighbours + (servesAnybody ? [OpenDirectory.warning(path)] : [])
-            + [options.dataRoot.link(options.directoryName, to: path)].compactMap(\.self)
-        self.format = format
+        format = try FormatFileStore(directory: path).format(nodeID: options.nodeID, initial: options.initialFormat)
+        try DiskFailure.atStart { [path] () throws(DiskFailure) in try PendingRestore.finish(in: path) }
+        let link: String? = options.dataRoot.link(options.directoryName, to: path)
+        warnings = folder.ownerWarnings + modes + place + neighbours + [link].compactMap(\.self)
     }
 
     /// The checks that precede any change of the directory.

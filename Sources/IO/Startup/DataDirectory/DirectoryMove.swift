@@ -74,8 +74,8 @@ struct DirectoryMove {
 
     /// The moves of the directories that recoveries have left, also the unfinished ones.
     private var leftovers: [DirectoryMove] {
-        // discarded: a folder that cannot be listed has nothing to move
         let names: [String] = [source, destination].compactMap(\.self).flatMap {
+            // discarded: a folder that cannot be listed has nothing to move
             (try? PrivateFolder.names(in: $0)) ?? []
         }
         return Set(names.map { String($0.trimmingPrefix(Self.complete)) }).sorted()
@@ -118,8 +118,8 @@ struct DirectoryMove {
     /// True for a real directory that a node has used, even if a cleaner has removed most of its files.
     static func hasData(_ path: String) -> Bool {
         guard DataRoot.status(path).map({ $0.st_mode & S_IFMT }) == S_IFDIR else { return false }
-        // discarded: an unreadable directory counts as one with data
         return exists("\(path)/\(FormatFile.path)")
+            // discarded: an unreadable directory counts as one with data
             || (try? FormatFileStore.namesOfData(in: FileDirectoryImage(directory: path))) != []
     }
 

@@ -5,11 +5,6 @@ import Storage
 struct FormatFileStore {
     let directory: String
 
-    /// True if there is no `FORMAT`: no node has used the directory.
-    func isNew() throws(StartFailure) -> Bool {
-        try reading { image throws(DiskReadFailure) in try image.size(of: FormatFile.path) == nil }
-    }
-
     /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id and the format `initial`.
     /// It completes an accepted invitation.
     /// - Throws: exit 65 if it is damaged, or missing beside data; exit 1 if it is unreadable, of a newer version or another node's.

@@ -7,8 +7,8 @@ enum Mounts {
     /// Empty without `/proc`.
     static var table: String {
         // discarded: the callers then know of no mount
-        String(
-            decoding: (try? FileReader.contents(of: "/proc/self/mountinfo", maximumSize: 4 << 20)) ?? [], as: UTF8.self)
+        let bytes = try? FileReader.contents(of: "/proc/self/mountinfo", maximumSize: 4 << 20)
+        return String(decoding: bytes ?? [], as: UTF8.self)
     }
 
     /// Only the table shows a bind mount within one file system.
