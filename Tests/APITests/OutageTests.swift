@@ -74,6 +74,19 @@ import Testing
         #expect(Outages(observations.spans).withoutLeader == [500..<UInt64.max])
     }
 
+    @Test(arguments: [2_750, 3_000] as [UInt64]) func aLongWaitAfterARestartIsAnOutage(end: UInt64) {
+        var observations = Observations()
+        for time in stride(from: 0, through: end, by: 250) {
+            let isUp = time == end
+            let leader = Observations.Sighting(.leader, name: isUp ? "n1" : "", isUp: isUp, isExpected: true)
+            _ = observations.record([leader, .init(.member, name: "n2", isUp: isUp, isExpected: true)], at: time)
+        }
+        let outages = Outages(observations.spans)
+        #expect(outages.withoutLeader == (end < 3_000 ? [] : [0..<end]))
+        let messages = end < 3_000 ? [] : ["n2 did not respond", "n2 responds again after 3 s"]
+        #expect(outages.marks(stops: []).map(\.message) == messages)
+    }
+
     @Test func aFlappingMemberTakesBoundedMemory() {
         var observations = Observations()
         for step in 0..<2_000 as Range<UInt64> {

@@ -1,3 +1,5 @@
+import Raft
+
 /// The observations of one node: the times in which each member responded, and in which the cluster had a leader and
 /// could tolerate a failure. ``Outages`` combines those of all members. Times are Unix times in milliseconds.
 public struct Observations: Sendable {
@@ -30,32 +32,49 @@ public struct Observations: Sendable {
         let isUp: Bool
         /// The time since the evidence, such as a member's last response.
         let ageMilliseconds: UInt64
+        /// True if the subject should be up although this process has never seen it so, as after a restart.
+        let isExpected: Bool
 
-        public init(_ subject: Subject, name: String = "", isUp: Bool, ageMilliseconds: UInt64 = 0) {
+        public init(
+            _ subject: Subject, name: String = "", isUp: Bool, ageMilliseconds: UInt64 = 0, isExpected: Bool = false
+        ) {
             self.subject = subject
             self.name = name
             self.isUp = isUp
             self.ageMilliseconds = ageMilliseconds
+            self.isExpected = isExpected
         }
 
         fileprivate var key: String { subject == .member ? "member \(name)" : subject.rawValue }
+    }
+
+    private struct OpenSpan {
+        let key: String
+        var span: Span
+        /// The time of its latest evidence.
+        var confirmed: UInt64
+        /// True if its subject has not been up yet.
+        let isInitial: Bool
+
+        /// False while the subject may only be starting.
+        var counts: Bool { !isInitial || confirmed - span.start >= Observations.startMilliseconds }
     }
 
     public static let intervalMilliseconds: UInt64 = 250
     public static let maximumSpans = 400
     /// After a longer time without a sighting this node was stalled, and knows nothing about that time.
     private static let stallMilliseconds: UInt64 = 1_500
+    /// The time in which a node that starts finds a healthy cluster's leader and members.
+    private static let startMilliseconds: UInt64 = 3_000
 
     private var closed: [Span] = []
-    /// With the time of its latest evidence.
-    private var open: [(key: String, span: Span, confirmed: UInt64)] = []
-    /// A subject that has not been up yet is starting, which is no outage.
+    private var open: [OpenSpan] = []
     private var seenUp: Set<String> = []
     private var lastTime: UInt64 = 0
 
     public init() {}
 
-    public var spans: [Span] { closed + open.map(\.span) }
+    public var spans: [Span] { closed + open.filter(\.counts).map(\.span) }
 
     /// Records all that is known now. The span of a subject without a sighting ends.
     /// - Returns: true if ``spans`` has changed.
@@ -66,14 +85,17 @@ public struct Observations: Sendable {
         var ended = isContinuous ? [] : exchange(&previous, with: [])
         var hasBegun = false
         open = []
-        for sighting in sightings where sighting.isUp || seenUp.contains(sighting.key) {
-            seenUp.insert(sighting.key)
+        for sighting in sightings where sighting.isUp || sighting.isExpected || seenUp.contains(sighting.key) {
+            if sighting.isUp { seenUp.insert(sighting.key) }
             let evidence = sighting.isUp ? time - min(time, sighting.ageMilliseconds) : time
             var start = time
             if let place = previous.firstIndex(where: { $0.key == sighting.key }) {
                 var last = previous.remove(at: place)
                 if last.span.isUp == sighting.isUp, last.span.name == sighting.name {
-                    open.append((last.key, last.span, max(last.confirmed, evidence)))
+                    let hasCounted = last.counts
+                    last.confirmed = max(last.confirmed, evidence)
+                    hasBegun = hasBegun || last.counts != hasCounted
+                    open.append(last)
                     continue
                 }
                 // A member has been absent since its last response.
@@ -82,11 +104,12 @@ public struct Observations: Sendable {
                 ended.append(last)
             }
             let span = Span(sighting.subject, name: sighting.name, isUp: sighting.isUp, start: start)
-            open.append((sighting.key, span, max(start, evidence)))
+            let isInitial = !seenUp.contains(sighting.key)
+            open.append(OpenSpan(key: sighting.key, span: span, confirmed: max(start, evidence), isInitial: isInitial))
             hasBegun = true
         }
         ended += previous
-        for var last in ended {
+        for var last in ended where last.counts {
             last.span.end = last.confirmed
             closed.append(last.span)
         }
@@ -102,13 +125,19 @@ extension ReplicaStatus {
     /// A node with a leader vouches for itself, so that an isolated member cannot report the others as failed.
     public var sightings: [Observations.Sighting] {
         guard !isRemoved, !peers.isEmpty else { return [] }
-        var sightings = [Observations.Sighting(.leader, name: leaderID ?? "", isUp: leaderID != nil)]
+        // A cluster gets its ID with its first leader, and tolerates a failure only with three voters.
+        let isFormed = clusterID != .none && lastLogIndex > 0
+        var sightings = [
+            Observations.Sighting(.leader, name: leaderID ?? "", isUp: leaderID != nil, isExpected: isFormed)
+        ]
         if leaderID != nil {
-            sightings += [.init(.member, name: nodeID, isUp: true), .init(.tolerance, isUp: faultTolerance > 0)]
+            sightings.append(.init(.member, name: nodeID, isUp: true))
+            sightings.append(.init(.tolerance, isUp: faultTolerance > 0, isExpected: configuration.voters.count >= 3))
         }
         for peer in peers {
-            guard let age = peer.silentMilliseconds else { continue }
-            sightings.append(.init(.member, name: peer.name, isUp: !peer.isFailing, ageMilliseconds: age))
+            guard let (isUp, age) = peer.presence else { continue }
+            let hasRun = isFormed && configuration.member(calledBy: peer.name)?.instance != nil
+            sightings.append(.init(.member, name: peer.name, isUp: isUp, ageMilliseconds: age, isExpected: hasRun))
         }
         return sightings
     }

@@ -3,8 +3,8 @@ import Bytes
 /// The outages that follow from the ``Observations`` of all members. A subject was down while some member saw it down,
 /// and none saw it up. Times are Unix times in milliseconds; `UInt64.max` is the end of what still lasts.
 public struct Outages {
-    /// A clean stop is announced at most this long before the member's last response, or a little after it.
-    private static let announcementMilliseconds: (before: UInt64, after: UInt64) = (10_000, 1_500)
+    /// A clean stop is announced at most this long before the member's last response, or a ping's interval after it.
+    private static let announcementMilliseconds: (before: UInt64, after: UInt64) = (10_000, 2_000)
     /// A new leader needs a moment to learn which voters respond.
     private static let shortestIntoleranceMilliseconds: UInt64 = 1_000
     /// An older absence is not the cause of a loss of fault tolerance.
@@ -48,7 +48,10 @@ public struct Outages {
                 unexplained.removeAll { $0 <= end }
                 if !isAnnounced {
                     let who = leads(name, at: start) ? "\(name), the leader," : name
-                    marks.append(mark("failed", name, at: start, "\(who) stopped responding"))
+                    // Observers that have started since cannot know when it stopped.
+                    let wasSeen = own.contains { $0.isUp && $0.start <= start }
+                    let message = wasSeen ? "\(who) stopped responding" : "\(name) did not respond"
+                    marks.append(mark("failed", name, at: start, message))
                 }
                 // An absence also ends with a removal, or with the last observer.
                 guard own.contains(where: { $0.isUp && $0.start == end }) else { continue }

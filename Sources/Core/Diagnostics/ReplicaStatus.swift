@@ -116,8 +116,8 @@ public struct PeerStatus: Sendable {
     public var linkFailure: String?
     /// False if it reports that its last ping or check of this node has failed.
     public var reachesThisNode = true
-    /// True if a message to it has failed since it was last heard.
-    public var isFailing = false
+    /// Whether it responds, and the age of that evidence; `nil` if this node does not know.
+    public var presence: (isUp: Bool, ageMilliseconds: UInt64)?
     /// True if it has been responding to pings for some seconds.
     public var isSteady = false
     /// An explanation of its silence, if there is a better one than that it is unreachable.

@@ -16,6 +16,8 @@ public struct LinkHealth: Sendable {
     private var pinged: (since: Instant, last: Instant) = (.zero, .zero)
     private var passedAt: Instant?
     private var isCheckPending = false
+    /// The time of the last response to a ping, or of the first failure since then.
+    private(set) var lastPing: (hasResponded: Bool, at: Instant)?
 
     var isFailing: Bool { failure != nil }
 
@@ -44,6 +46,7 @@ public struct LinkHealth: Sendable {
     }
 
     mutating func pingEnded(failure reason: String?, now: Instant) {
+        if reason == nil || lastPing?.hasResponded != false { lastPing = (reason == nil, now) }
         respondingSince = reason == nil ? respondingSince ?? now : nil
         if reason != nil || failure?.probe == .ping { note(.ping, failure: reason, now: now) }
     }

@@ -26,8 +26,22 @@ public struct Reachability {
 
     public mutating func keep(_ addresses: [String]) { states = states.filter { addresses.contains($0.key) } }
 
-    /// True if a message has failed since its last response.
-    public func isFailing(_ address: String) -> Bool { states[address]?.failure != nil }
+    /// Whether the peer responds, by the latest evidence, and the age of that; `nil` if there is none, or only an old
+    /// response.
+    /// - Parameter link: has the results of pings, which are the only messages between followers.
+    public func presence(_ address: String, _ link: Link?, now: Instant, settings: RaftSettings)
+        -> (isUp: Bool, ageMilliseconds: UInt64)?
+    {
+        let state = states[address]
+        let message = state?.failedAt.map { (hasResponded: false, at: $0) } ?? state?.heard.map { (true, $0) }
+        guard let latest = [message, link?.health.lastPing].compactMap(\.self).max(by: { $0.at < $1.at }) else {
+            return nil
+        }
+        let age = now.milliseconds(since: latest.at)
+        // Longer than the interval of pings and their timeout.
+        let isOld = age >= 2_000 + 2 * settings.electionTimeoutMaxMilliseconds
+        return latest.hasResponded && isOld ? nil : (latest.hasResponded, age)
+    }
 
     public func isReachable(_ address: String, now: Instant, settings: RaftSettings) -> Bool {
         guard let state = states[address], state.failure == nil, let heard = state.heard else { return false }

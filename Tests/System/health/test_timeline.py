@@ -126,6 +126,33 @@ def test_the_timeline_tells_a_failure_from_a_clean_stop(steady_cluster, role, fa
     assert ("the leader" in story()[0]["message"]) == (role == "leader" and fault == "kill")
 
 
+def lasting(node):
+    """The kinds of the periods that have not ended, and the members whose last mark is a failure."""
+    timeline = node.get(ROUTE).json()
+    last = {mark["member"]: mark["kind"] for mark in timeline["marks"] if mark["kind"] in ("failed", "returned")}
+    kinds = [period["kind"] for period in timeline["periods"] if period["end"] is None]
+    return kinds, {name for name, kind in last.items() if kind == "failed"}
+
+
+@pytest.mark.extended
+def test_the_timeline_shows_the_outages_of_a_cluster_that_was_formed_by_joins(new_cluster):
+    cluster = new_cluster(count=3, founders=1)
+    cluster.start(cluster.nodes[:1], timeout=60)
+    for node in cluster.nodes[1:]:
+        join(cluster, node, cluster.nodes[0])
+    leader, (first, second) = roles(cluster)
+    wait_samples(first, 1)
+    leader.kill()
+    eventually("the failure", lambda: lasting(first) == (["no_fault_tolerance"], {leader.node_id}))
+    first.kill()
+    second.kill()
+    first.start()
+    wait_logged(first, "no leader")
+    eventually("the outage", lambda: lasting(first) == (["no_leader"], {leader.node_id, second.node_id}))
+    second.start()
+    eventually("the majority", lambda: lasting(first) == (["no_fault_tolerance"], {leader.node_id}))
+
+
 @pytest.mark.nightly(job="release-upgrade", short=True)
 def test_a_member_of_release_0_9_has_no_samples(new_cluster):
     folder = subprocess.check_output([REPOSITORY / "scripts/build-release", "0.9"], text=True).strip()

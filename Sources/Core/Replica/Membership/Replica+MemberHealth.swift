@@ -84,7 +84,7 @@ extension Replica {
                 isSilent: progress.map { raft.isSilent($0.number, now: now) },
                 lag: progress.map { raft.log.lastIndex - min($0.matchIndex, raft.log.lastIndex) },
                 lagBytes: progress.flatMap { raft.lagging.contains($0.number) ? lagBytes($0) : nil })
-            status.isFailing = reachability.isFailing(status.address)
+            status.presence = reachability.presence(status.address, link, now: now, settings: settings.raft)
             status.backlogBytes = progress.flatMap(backlogBytes)
             status.roundTripMicroseconds = link?.condition(now: now) == nil ? nil : link?.roundTripMicroseconds
             status.isSaturated = link?.isSaturated(now: now) ?? false
