@@ -82,10 +82,11 @@ static inline int clibuv_has_peer_ended(int descriptor) {
     return poll(&request, 1, 0) > 0;
 }
 
-/// Nonzero if a socket's connection has failed. `poll` reports that for any set of events.
-static inline int clibuv_is_broken(int descriptor) {
-    struct pollfd request = {descriptor, 0, 0};
-    return poll(&request, 1, 0) > 0;
+/// The milliseconds since a TCP socket last received data; 0 on failure.
+static inline uint32_t clibuv_input_age(int descriptor) {
+    struct tcp_info info;
+    socklen_t size = sizeof info;
+    return getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_last_data_recv : 0;
 }
 
 /// The length of a TCP socket's send queue; 0 on failure.

@@ -104,7 +104,9 @@ final class StreamWorld: ReplicaClient, StreamEnvironment {
     let corruptionReason: String? = nil
     let standing = ReplicaStanding()
     func submit(_: AdmittedRequest, then completion: @escaping (Answer) -> Void) { barriers.append(completion) }
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void { { _ in } }
+    func submit(_: AdminRequest, ageMilliseconds _: UInt64, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
+        {}
+    }
     func audit(_: AuditEvent) {}
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("streams do not ask for it") }
 

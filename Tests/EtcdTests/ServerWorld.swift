@@ -143,9 +143,11 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
         pending.append((request.body, completion))
     }
 
-    func submit(_: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void {
+    func submit(_: AdminRequest, ageMilliseconds _: UInt64, then completion: @escaping (AdminResponse) -> Void)
+        -> () -> Void
+    {
         completion(.done)
-        return { _ in }
+        return {}
     }
     func audit(_: AuditEvent) {}
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("no test asks for the members") }

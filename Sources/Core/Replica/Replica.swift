@@ -47,7 +47,7 @@ public final class Replica {
     var addressBook: AddressBook
     /// The time at which this node last knew a leader.
     var leaderSeen: Instant
-    var administration = Administration()
+    var administration = PendingAdminRequests()
     var membership = Membership()
     var publication = AttributePublication()
     var corruptionCheck = CorruptionCheckSchedule()
@@ -162,8 +162,9 @@ public final class Replica {
             snapshotNotWritten(id, reason: reason, now: now)
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
-        case .administer(let request, let id): administer(request, id: id, now: now)
-        case .adminClient(let state, let id): noteAdminClient(state, id: id, now: now)
+        case .administer(let request, let id, let arrival): administer(request, id: id, arrival: arrival, now: now)
+        case .adminDisconnected(let id): abandonAdminRequest(id, now: now)
+        case .resumed: resumeAdministration(now: now)
         case .joinAnswered(let answer): discover(now: now) { _ in discovery.joinAnswered(answer, now: now) }
         case .probed(let context, let result): probed(context, result, now: now)
         case .releaseTold(let instance, let told): releaseTold(instance, told, now: now)

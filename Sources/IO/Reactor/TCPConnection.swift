@@ -132,8 +132,8 @@ public final class TCPConnection {
     /// True if the peer has closed its sending side, also if the bytes before that are still unread.
     public var hasPeerEnded: Bool { hasReceivedEnd || isClosed || clibuv_has_peer_ended(descriptor) != 0 }
 
-    /// True if the peer has reset the connection, or TCP has given up on it.
-    public var isBroken: Bool { isClosed || clibuv_is_broken(descriptor) != 0 }
+    /// The time since the kernel last received data, whether or not that has been read.
+    public var inputAgeMilliseconds: UInt64 { isClosed ? 0 : UInt64(clibuv_input_age(descriptor)) }
 
     /// The socket; -1 while there is none.
     var descriptor: Int32 {

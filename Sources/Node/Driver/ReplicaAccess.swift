@@ -2,9 +2,9 @@ import API
 import HTTP
 import MCP
 import Raft
-import Replica
+public import Replica
 import StateMachine
-import Transport
+public import Transport
 
 /// The replica as the servers use it, with what needs a connection; implemented by ``ReplicaDriver``.
 protocol ReplicaAccess: ReplicaClient {
@@ -42,15 +42,11 @@ extension ReplicaAccess {
         }
     }
 
-    /// Executes an operator's request while its client waits. After a hang, the client may have given up long ago.
+    /// Executes an operator's request that has come over HTTP.
     func administer(_ change: AdminRequest, by caller: Caller, _ handle: ResponseHandle) {
-        handle.watchClient { [self] in
-            let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
-            audit(.administered(change.words, by: sender))
-            let notify = submit(change) { handle.respond(Administration.response(to: $0)) }
-            handle.onClose { notify(.gone) }
-            return notify
-        }
+        let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
+        let abandon = administer(change, by: sender, on: handle) { handle.respond(Administration.response(to: $0)) }
+        handle.onClose(abandon)
     }
 
     func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void) {
@@ -58,18 +54,7 @@ extension ReplicaAccess {
     }
 }
 
-extension ResponseHandle {
-    /// Calls `start` once the client is known to wait. Its result learns whether a client that ends its input still does.
-    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) {
-        confirmClient {
-            let notify = start()
-            onInputEnd {
-                notify(.uncertain)
-                confirmClient { notify(.waiting) }
-            }
-        }
-    }
-}
+extension ResponseHandle: AdminConnection {}
 
 /// The receiver of an answer of the replica.
 enum PendingRequest {

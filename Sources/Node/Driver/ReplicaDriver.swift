@@ -58,6 +58,8 @@ final class ReplicaDriver: ReplicaAccess {
     private var directoryTimer: Timer?
     private var deadlineTimer: Timer?
     private var armedDeadline = Instant.never
+    /// The time of the last input or turn; in the future before the first.
+    private var lastActivity = Instant.never
     /// True once the node is shutting down.
     var isStopping = false
     /// Called after each flush, which may have applied entries.
@@ -165,12 +167,14 @@ final class ReplicaDriver: ReplicaAccess {
         receive(.peerRequest(message, token: token))
     }
 
-    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) ->
-        Void
+    func submit(_ change: AdminRequest, ageMilliseconds: UInt64, then completion: @escaping (AdminResponse) -> Void)
+        -> () -> Void
     {
         let id = waiting.insert(.administrator(completion))
-        receive(.administer(change, id: id))
-        return { [weak self] in self?.receive(.adminClient($0, id: id)) }
+        let time = loop.nowNanoseconds
+        receive(
+            .administer(change, id: id, arrival: Instant(nanoseconds: time - min(time, ageMilliseconds * 1_000_000))))
+        return { [weak self] in self?.receive(.adminDisconnected(id: id)) }
     }
 
     /// Registers who waits for an answer, until the connection closes.
@@ -244,10 +248,22 @@ final class ReplicaDriver: ReplicaAccess {
 
     // MARK: The turn
 
-    func receive(_ input: Input) { replica.receive(input, now: now) }
+    func receive(_ input: Input) { replica.receive(input, now: noteActivity()) }
+
+    /// Reports a stall that has just ended to the replica, and returns the time. Idleness is no stall, since the
+    /// timeline's timer causes four turns a second.
+    private func noteActivity() -> Instant {
+        let now: Instant = now
+        if now.milliseconds(since: lastActivity) >= PauseRecord.stallMilliseconds {
+            replica.receive(.resumed, now: now)
+        }
+        lastActivity = now
+        return now
+    }
 
     private func turnEnded() {
         if log.isBehind, logAttempts.admit(at: loop.nowNanoseconds) != nil { log.catchUp() }
+        let now: Instant = noteActivity()
         if hasReaders() { replica.noteReader(now: now) }
         let hasMoved = replica.needsFlush
         guard replica.hasWork else { return }

@@ -375,8 +375,10 @@ final class APIServer {
             if handle.connectionTag == nil, !message.isLinkCheck {
                 handle.connectionTag = message.header.sender.instance
             }
-            guard case .administer = message.body else { return replica.submit(message, for: handle) }
-            handle.confirmClient { [replica] in replica.submit(message, for: handle) }
+            if case .administer = message.body, handle.hasClientDisconnected {
+                return handle.respond(Administration.response(to: .refused(.disconnected)))
+            }
+            replica.submit(message, for: handle)
         }
     }
 

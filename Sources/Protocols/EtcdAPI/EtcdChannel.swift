@@ -3,7 +3,7 @@ public import HTTP
 public import ReplicaTypes
 
 /// The way on which a call has come: gRPC, or the JSON gateway.
-public protocol EtcdChannel {
+public protocol EtcdChannel: AdminConnection {
     var encoding: Encoding { get }
     /// True if the call shares its connection with others.
     var isMultiplexed: Bool { get }
@@ -14,9 +14,6 @@ public protocol EtcdChannel {
     /// The name of a request header with a condition that the call would ignore.
     var conditionHeader: String? { get }
 
-    /// Calls `start` once the client is known to wait, possibly at once, and never if it has gone. Its result learns
-    /// whether a client that ends its input still waits.
-    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void)
     /// True if a message of this size needs a permit of the server's budget.
     func needsPermit(for byteCount: Int) -> Bool
     /// Calls `granted` once the budget has room, possibly at once, and never after the call has closed.
@@ -32,8 +29,11 @@ public protocol EtcdChannel {
 extension EtcdChannel {
     public var conditionHeader: String? { nil }
 
-    // discarded: the end of the call reports a client that has gone
-    public func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) { _ = start() }
+    public var hasClientDisconnected: Bool { false }
+
+    public var inputAgeMilliseconds: UInt64 { 0 }
+
+    public func onInputEnd(_: @escaping () -> Void) {}
 
     public func needsPermit(for _: Int) -> Bool { false }
 

@@ -47,13 +47,9 @@ extension EtcdServer {
     }
 
     private func administer(_ change: AdminRequest, _ call: EtcdCall, then step: @escaping () -> Void) {
-        call.channel?.watchClient { [replica] in
-            replica.audit(.administered(change.words, by: call.caller.name))
-            let notify = replica.submit(change) {
-                if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
-            }
-            call.onEnd = { notify(.gone) }
-            return notify
+        guard let channel = call.channel else { return }
+        call.onEnd = replica.administer(change, by: call.caller.name, on: channel) {
+            if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
         }
     }
 

@@ -213,7 +213,7 @@ final class StubReplica: ReplicaAccess {
     // MARK: Of the cluster port, which no test here opens
 
     func submit(_: PeerRequest, for _: ResponseHandle) { preconditionFailure("no node asks") }
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void {
+    func submit(_: AdminRequest, ageMilliseconds _: UInt64, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
         preconditionFailure("no operator asks")
     }
     func noteSlowTransfer(with _: InstanceID, isCongested _: Bool) { preconditionFailure("no node connects") }

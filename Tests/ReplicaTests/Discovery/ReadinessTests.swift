@@ -121,7 +121,8 @@ import Tiers
             node.joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)
         case .restarting:
             node.diskHangsUntil = simulation.now.advanced(byMilliseconds: 5_000)
-            simulation.deliver(.administer(.join(node), id: 1), to: 0, boot: simulation.nodes[0].boot)
+            let request = Input.administer(.join(node), id: 1, arrival: simulation.now)
+            simulation.deliver(request, to: 0, boot: simulation.nodes[0].boot)
         case .removed: try simulation.change(.leave(nodeID: "n3"), at: 0)
         case .suspended:
             simulation.kill(2)

@@ -32,10 +32,14 @@ private final class Attempt {
     /// The changes that the admin meant.
     let changes: [Change]
     var hasGivenUp = false
-    /// The time at which its node has answered it, or could see that the admin has given up.
+    /// True if it was open when its node resumed from a stall of a second or more.
+    var hasStalled = false
+    /// The time at which its node has answered it, or could see that the admin has given up or may have.
     var end: Instant?
-    /// True if its node has hung from before the request until after the admin gave up.
+    /// True if its node has hung from before the request until after the admin gave up, or for a second or more.
     var wasNeverSeen: Bool
+
+    var isVoid: Bool { hasGivenUp || hasStalled }
 
     init(id: UInt64, node: SimulatedNode, changes: [Change]) {
         self.id = id
@@ -168,14 +172,23 @@ private final class Admin {
     private func disturb(_ node: SimulatedNode) {
         guard node.isRunning else { return }
         let delay: UInt64 = pick([0, 0, 0, 1, 1, 2, 3, 60])
-        let length: UInt64 = pick([200, 2_000, 7_000, 9_500, 12_000, 40_000])
+        let length: UInt64 = pick([200, 900, 1_000, 2_000, 7_000, 9_500, 12_000, 40_000])
         let dies = pick([false, false, false, true])
         note("\(node.nodeID) \(dies ? "dies" : "hangs") in \(delay) ms, for \(length) ms")
         hasKilled = hasKilled || dies
         let strike = { (simulation: Simulation) in dies ? simulation.kill(node.place) : simulation.pause(node.place) }
         if delay == 0 { strike(simulation) } else { simulation.after(milliseconds: delay, strike) }
-        simulation.after(milliseconds: delay + length) { dies ? $0.start(node.place) : $0.resume(node.place) }
+        simulation.after(milliseconds: delay + length) { [unowned self] in dies ? $0.start(node.place) : resume(node) }
         faultsEnd = max(faultsEnd, simulation.now.advanced(byMilliseconds: delay + length))
+    }
+
+    private func resume(_ node: SimulatedNode) {
+        if let start = node.pausedSince, simulation.now.milliseconds(since: start) >= 1_000 {
+            for attempt in attempts where attempt.node === node && attempt.boot == node.boot && attempt.end == nil {
+                attempt.hasStalled = true
+            }
+        }
+        simulation.resume(node.place)
     }
 
     /// Returns true if an attempt has succeeded.
@@ -198,7 +211,7 @@ private final class Admin {
             note("attempt \(attempt.id) at \(node.nodeID): \(request)")
             let patience: UInt64 = pick([300, 3_000, 3_000, 11_000])
             if !simulation.run(withinMilliseconds: patience, until: { simulation.adminAnswers[attempt.id] != nil }) {
-                // Otherwise the request stays open in another terminal.
+                // Otherwise the request stays open: in another terminal, or in a relay that hides the disconnect.
                 if pick([false, true, true]) { giveUp(attempt) }
                 continue
             }
@@ -251,8 +264,8 @@ private final class Admin {
         node.nextDiagnostics = .never
         if let known = node.replica?.raft.committedConfiguration, known.index > newest.index { newest = known }
         for attempt in attempts where attempt.node === node && attempt.end == nil && attempt.boot == node.boot {
-            if !attempt.hasGivenUp { attempt.wasNeverSeen = false }
-            if attempt.hasGivenUp || simulation.adminAnswers[attempt.id] != nil { attempt.end = simulation.now }
+            if !attempt.isVoid { attempt.wasNeverSeen = false }
+            if attempt.isVoid || simulation.adminAnswers[attempt.id] != nil { attempt.end = simulation.now }
         }
         guard let raft = node.replica?.raft, raft.configuration != seen[node.place] else { return }
         let old = seen[node.place]
@@ -270,6 +283,11 @@ private final class Admin {
     }
 
     private func check() throws {
+        for attempt in attempts where attempt.hasStalled && attempt.wasNeverSeen && attempt.end != nil {
+            let answer = simulation.adminAnswers[attempt.id]
+            let isRejected = if case .refused(let refusal)? = answer { refusal.code == .unavailable } else { false }
+            try require(isRejected, "attempt \(attempt.id) has waited through a stall, and was not rejected")
+        }
         let log = try #require(simulation.leader?.replica, "\(simulation.troubles)").raft.log
         let removesLeader = begun.contains { if case .removed = $0.change { true } else { false } }
         for (change, time, position) in begun where position.map(log.matches) ?? !removesLeader {
@@ -277,11 +295,11 @@ private final class Admin {
             let causes = attempts.filter { $0.changes.contains(change) }
             try require(!causes.isEmpty, "nobody meant \(at)")
             let possible = causes.filter { attempt in
-                guard !attempt.hasGivenUp else { return !attempt.wasNeverSeen }
+                guard !attempt.isVoid || !attempt.wasNeverSeen else { return false }
                 guard case .refused(let refusal)? = simulation.adminAnswers[attempt.id] else { return true }
                 return refusal.code == .timeout
             }
-            try require(!possible.isEmpty, "\(at) follows only definite failures, or requests that were given up")
+            try require(!possible.isEmpty, "\(at) follows only definite failures, or requests that came too late")
             // A node that has died cannot withdraw a request, and a transfer is up to its target once that was told.
             guard !hasKilled, position != nil else { continue }
             let isAwaited = possible.contains { time.milliseconds(since: $0.end ?? time) < 100 }

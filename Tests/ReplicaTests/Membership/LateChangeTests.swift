@@ -1,9 +1,10 @@
 import Raft
 import Replica
-import Simulation
 import StateMachine
 import Testing
 import Tiers
+
+@testable import Simulation
 
 /// The narrow windows in which a request could outlive its answer, which ``AdminOutcomeTests`` rarely draws.
 @Suite struct LateChangeTests {
@@ -60,18 +61,57 @@ import Tiers
         simulation.run(forMilliseconds: 500)
     }
 
-    @Test(.slow) func aNodeThatResumesMeansTheMemberFromBeforeItsPause() throws {
+    @Test(.slow, arguments: [0, 5_000] as [UInt64]) func aRequestThatHasWaitedThroughAStallIsRejected(delay: UInt64)
+        throws
+    {
         simulation.pause(entry)
-        try leaveAndJoin()
+        let id = simulation.administer(leave, at: entry, readAfter: delay)
+        simulation.run(forMilliseconds: 1_000)
+        simulation.resume(entry)
+        #expect(isMemberLater() && code(of: id) == .unavailable)
+        try simulation.change(leave, at: entry)
+    }
+
+    @Test(.slow) func aRequestOutlastsAShorterPause() throws {
+        simulation.pause(entry)
+        let id = simulation.administer(leave, at: entry)
+        simulation.run(forMilliseconds: 900)
+        simulation.resume(entry)
+        #expect(!isMemberLater() && simulation.adminAnswers[id] == .done)
+    }
+
+    @Test(.slow, arguments: [false, true]) func aLeaderThatResumesRejectsAForwardedRequest(isProving: Bool) throws {
+        let replica = try simulation.replica(leader)
+        // The stall is only reported, since a real one would cost the leader its office.
+        let stall = { [simulation, leader] in
+            simulation.deliver(.resumed, to: leader, boot: simulation.nodes[leader].boot)
+        }
+        if !isProving { stall() }
+        let id = simulation.administer(leave, at: entry)
+        if isProving {
+            try simulation.wait { replica.raft.isProvingQuorum }
+            stall()
+        }
+        #expect(isMemberLater() && code(of: id) == .unavailable)
+    }
+
+    @Test(.slow) func aNodeThatResumesAsksNoOtherLeader() throws {
+        simulation.pause(leader)
+        let id = simulation.administer(leave, at: entry)
+        simulation.run(forMicroseconds: 100)
+        simulation.pause(entry)
         simulation.run(forMilliseconds: 3_000)
         simulation.resume(entry)
-        // It reads the news before the request.
-        let replica = try simulation.replica(entry)
-        try simulation.wait { replica.raft.configuration == simulation.committed }
-        simulation.run(forMilliseconds: 1)
-        #expect(try simulation.refusal(of: leave, at: entry).code == .conflict)
-        #expect(isMemberLater())
-        try simulation.change(leave, at: entry)
+        #expect(isMemberLater() && code(of: id) == .timeout)
+    }
+
+    @Test(.slow) func aChangeThatWasMadeDuringAStallIsReportedAsDone() throws {
+        let id = simulation.administer(leave, at: entry)
+        simulation.run(forMicroseconds: 100)
+        simulation.pause(entry)
+        simulation.run(forMilliseconds: 1_000)
+        simulation.resume(entry)
+        #expect(!isMemberLater() && simulation.adminAnswers[id] == .done)
     }
 
     @Test(.slow) func aLeaderThatResumesBeginsNothingForAClientThatHasGone() throws {
@@ -115,10 +155,6 @@ import Tiers
         let id = simulation.administer(leave, at: leader)
         let replica = try simulation.replica(leader)
         try simulation.wait { replica.raft.isProvingQuorum }
-        // The proof outlasts the check of the connection.
-        for node in simulation.nodes where node.place != leader {
-            node.diskHangsUntil = simulation.now.advanced(byMilliseconds: 100)
-        }
         simulation.abandon(id, at: leader)
         #expect(isMemberLater())
     }

@@ -4,26 +4,26 @@ import json
 import signal
 import socket
 import ssl
-import struct
 import time
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from http.client import HTTPResponse
 
 import pytest
 from testbed.proxy import Fault, Proxy
 from testbed.support.callers import peer, refusal
 from testbed.support.commands import output_of, run
-from testbed.support.nodes import STEADY
+from testbed.support.nodes import STEADY, pause
 from testbed.support.secure import secure_cluster
-from testbed.support.waiting import wait_logged, wait_status, wait_voters
+from testbed.support.waiting import eventually, wait_logged, wait_voters
 from testbed.timings import HANG_SECONDS
 
-PAUSE_SECONDS = 4
-"""A node notices a pause that lasts a second longer than its election timeout."""
+STALL_SECONDS = 1
+"""A node that resumes after this time rejects the changes that it finds waiting."""
 
 
 @contextmanager
 def hung(node):
-    node.send_signal(signal.SIGSTOP)
+    pause(node)
     try:
         yield
     finally:
@@ -49,6 +49,13 @@ def post(connection, path, document, token=None):
     connection.sendall("\r\n".join([*head, "", body]).encode())
 
 
+def response(connection):
+    """The status and the body."""
+    with HTTPResponse(connection) as received:
+        received.begin()
+        return received.status, received.read().decode()
+
+
 def roles(cluster):
     leader = cluster.wait_leader(cluster.nodes[:3])
     return leader, *(node for node in cluster.nodes[:3] if node is not leader)
@@ -56,23 +63,30 @@ def roles(cluster):
 
 def assert_unchanged(cluster, entry, before, token=None):
     """A transfer to the leader changes nothing, and passes through the queues behind every earlier request."""
-    assert peer(entry, token).change("transfer", to=before["leader_id"]).status == 200
+    eventually("a transfer", lambda: peer(entry, token).change("transfer", to=before["leader_id"]).status == 200)
     after = cluster.wait_leader(cluster.nodes[:3]).status()
     assert (after["member_ids"], after["term"]) == (before["member_ids"], before["term"])
 
 
-def test_a_node_that_resumes_starts_no_change_for_a_client_that_has_gone(new_cluster):
+def changes(new_cluster):
+    """Three voters, a fourth node that may join, and a request for each route that changes them."""
     cluster = new_cluster(*STEADY, count=4, founders=3)
     cluster.start(timeout=60)
     cluster.wait_upgraded()
-    leader, follower, other = roles(cluster)
+    leader, _, other = roles(cluster)
     newcomer, before = cluster.nodes[3], leader.status()
-    requests = {
+    return cluster, {
         "/raft/leave": {"node_id": other.node_id},
         "/raft/join": {"node_id": newcomer.node_id, "addr": newcomer.cluster_address},
         "/raft/transfer": {"to": other.node_id},
         "/v3/cluster/member/remove": {"ID": before["member_ids"][other.node_id]},
     }
+
+
+def test_a_node_that_resumes_starts_no_change_for_a_client_that_has_gone(new_cluster):
+    cluster, requests = changes(new_cluster)
+    leader, follower, other = roles(cluster)
+    before = leader.status()
     for entry in (leader, follower):
         for path, document in requests.items():
             with hung(entry), connect(entry, entry.client_port if "v3" in path else None) as connection:
@@ -85,20 +99,69 @@ def test_a_node_that_resumes_starts_no_change_for_a_client_that_has_gone(new_clu
         with connect(follower) as connection:
             post(connection, "/raft/leave", requests["/raft/leave"])
             wait_logged(follower, f"leave {other.node_id}")
-            # A reset, unlike an end of the input, needs no probe.
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-        # The second response follows the turn that has sent the withdrawal.
-        assert follower.status() and follower.status()
+            connection.shutdown(socket.SHUT_WR)
+            assert response(connection)[0] == 504
+        # This response follows the turn that has sent the withdrawal.
+        assert follower.status()
     assert_unchanged(cluster, follower, before)
 
 
-def test_a_client_with_tls_and_a_token_that_has_gone_starts_no_change(programs, tmp_path):
+def test_a_node_that_resumes_from_a_stall_rejects_the_changes_that_it_finds_waiting(new_cluster):
+    """The connections stay open, as behind a relay that hides a disconnect."""
+    cluster, requests = changes(new_cluster)
+    leader, follower, _ = roles(cluster)
+    before = leader.status()
+    for entry, stalled in [(follower, follower), (leader, leader), (follower, leader)]:
+        with ExitStack() as stack:
+            ports = {path: entry.client_port if "v3" in path else None for path in requests}
+            # Half of them are accepted before the stall.
+            waiting = [(path, stack.enter_context(connect(entry, port))) for path, port in ports.items()]
+            assert entry.status()
+            with hung(stalled):
+                waiting += [(path, stack.enter_context(connect(entry, port))) for path, port in ports.items()]
+                for path, connection in waiting:
+                    post(connection, path, requests[path])
+                time.sleep(STALL_SECONDS)
+            for path, connection in waiting:
+                status, body = response(connection)
+                assert status == 503 and f"{stalled.node_id} has just resumed from a stall" in body, (path, body)
+        assert_unchanged(cluster, entry, before)
+
+
+def test_raftctl_and_a_joining_node_retry_after_a_stall(programs, new_cluster, spawn):
+    cluster = new_cluster(*STEADY, count=3, founders=1)
+    first, second, third = cluster.nodes
+    cluster.start([first, second], timeout=60)
+    with hung(first):
+        command = spawn(
+            programs.raftctl,
+            "join",
+            second.node_id,
+            second.cluster_address,
+            "--endpoints",
+            first.cluster_address,
+            "--timeout",
+            60,
+        )
+        third.start("--join", first.cluster_address)
+        time.sleep(2 * STALL_SECONDS)
+    assert command.process.wait(HANG_SECONDS) == 0
+    wait_voters(cluster, 3)
+
+
+def test_a_late_request_with_tls_and_a_token_starts_no_change(programs, tmp_path):
     with secure_cluster(programs, tmp_path) as secure:
         leader, follower, other = roles(secure.cluster)
         before = leader.status()
         with connect(follower) as connection, hung(follower):
             post(connection, "/raft/leave", {"node_id": other.node_id}, secure.token)
             connection.close()
+        assert_unchanged(secure.cluster, follower, before, secure.token)
+        with connect(follower) as connection:
+            with hung(follower):
+                post(connection, "/raft/leave", {"node_id": other.node_id}, secure.token)
+                time.sleep(STALL_SECONDS)
+            assert response(connection)[0] == 503
         assert_unchanged(secure.cluster, follower, before, secure.token)
         token_file = tmp_path / "token"
         token_file.write_text(secure.token)
@@ -108,20 +171,15 @@ def test_a_client_with_tls_and_a_token_that_has_gone_starts_no_change(programs, 
         assert other.node_id not in secure.cluster.wait_leader([leader, follower]).status()["member_ids"]
 
 
-@pytest.mark.parametrize("is_hung", [False, True])
-def test_a_client_that_half_closes_gets_an_ordinary_response(cluster, is_hung):
-    leader, follower, other = roles(cluster)
+def test_a_half_close_counts_as_a_disconnect(steady_cluster):
+    leader, follower, other = roles(steady_cluster)
+    before = leader.status()
     with connect(follower) as connection:
-        # Without the leader, the request is still open when the end of the input arrives.
-        with hung(follower if is_hung else leader):
+        with hung(follower):
             post(connection, "/raft/leave", {"node_id": other.node_id})
-            if not is_hung:
-                wait_logged(follower, f"leave {other.node_id}")
             connection.shutdown(socket.SHUT_WR)
-            first = b"" if is_hung else connection.recv(1)
-        response = first + connection.makefile("rb").read()
-    assert response.startswith(b"HTTP/1.1 200 OK\r\n") and response.endswith(b'\r\n\r\n{"ok":true}'), response
-    wait_status(follower, "to know of the leave", lambda status: other.node_id not in status["member_ids"])
+        assert response(connection)[0] == 503
+    assert_unchanged(steady_cluster, follower, before)
 
 
 @pytest.mark.extended
@@ -138,10 +196,11 @@ def test_a_late_leave_spares_a_member_that_was_rebuilt(started_cluster):
             rebuilt.wipe()
             rebuilt.start("--join", leader.cluster_address)
             cluster.wait_ready([rebuilt], timeout=60)
-            time.sleep(PAUSE_SECONDS)
-        assert connection.recv(12, socket.MSG_WAITALL) in (b"HTTP/1.1 409", b"HTTP/1.1 503", b"HTTP/1.1 504")
+            time.sleep(STALL_SECONDS)
+        assert response(connection)[0] == 503
     wait_voters(cluster, 5)
-    assert refusal(peer(entry).change("leave", node_id=rebuilt.node_id, member_id=old_id)) == (409, "conflict")
+    late = {"node_id": rebuilt.node_id, "member_id": old_id}
+    eventually("a conflict", lambda: refusal(peer(entry).change("leave", **late)) == (409, "conflict"))
     assert leader.status()["member_ids"][rebuilt.node_id] > old_id
 
 

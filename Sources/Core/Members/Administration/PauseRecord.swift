@@ -1,31 +1,17 @@
 public import Raft
 
-/// The members that a node knew before its process was paused.
-///
-/// A request that it reads right afterwards may be as old as the pause, and the node may first learn of a later member
-/// with the same name.
+/// The last stall of a node's process. A request that has waited through it may have been given up long ago, and a
+/// relay can hide that.
 public struct PauseRecord: Sendable {
-    /// The least delay of a turn that counts as a pause.
-    private static let pauseMilliseconds: UInt64 = 1_000
-    /// The time that a node needs to read the requests in its sockets, with a TLS handshake.
+    /// The shortest time without a turn that counts as a stall.
+    public static let stallMilliseconds: UInt64 = 1_000
+    /// The time in which a relay delivers what it has held back, for example until a TLS handshake.
     private static let backlogMilliseconds: UInt64 = 500
 
-    private var members = Configuration.none
     private var end = Instant.zero
 
-    public init() {}
+    mutating func noteResumption(now: Instant) { end = now.advanced(byMilliseconds: Self.backlogMilliseconds) }
 
-    public static func isPause(turnDue due: Instant, now: Instant) -> Bool {
-        now.milliseconds(since: due) >= pauseMilliseconds
-    }
-
-    /// - Parameter previous: the members at the end of the turn before the pause.
-    public mutating func notePause(after previous: Configuration, now: Instant) {
-        if now >= end { members = previous }
-        end = now.advanced(byMilliseconds: Self.backlogMilliseconds)
-    }
-
-    /// The oldest members that this node may have known when a request that it reads now was sent.
-    /// - Parameter previous: those at the end of the last turn.
-    public func members(previous: Configuration, now: Instant) -> Configuration { now < end ? members : previous }
+    /// True if a request that reached this machine at that time may have waited through a stall.
+    public func covers(_ arrival: Instant) -> Bool { arrival < end }
 }

@@ -20,8 +20,8 @@ public struct PendingAdminRequest: Sendable {
     /// True if it removes a node that was a member when the request came.
     public let removesMember: Bool
     public private(set) var state = State.waiting(until: .zero)
-    /// True while it is uncertain whether its client still waits.
-    public var isSuspended = false
+    /// True if it has waited through a stall of this node. It gets no further attempt.
+    public internal(set) var hasStalled = false
     /// The number of leaders that were asked, this node included.
     public private(set) var tries = 0
     /// The number of those attempts that may have changed the members, or may still do so.

@@ -2,43 +2,17 @@ import Bytes
 import Raft
 import StateMachine
 
-/// The requests of operators at this node, until they are answered.
-///
-/// The leader carries them out. Any node takes a request, passes it on, and asks the next leader if one fails. That is safe because a
-/// repeated request changes nothing: a join or a transfer finds itself done, a leave is done when the member is gone, and a replacement when
-/// the disk is.
-struct Administration {
-    /// The time that an operator waits for a request that a leader has taken.
-    static let timeoutMilliseconds: UInt64 = 10_000
-    /// A leader answers other nodes earlier by this, so that its reason for a timeout arrives before theirs.
-    static let answerMarginMilliseconds: UInt64 = 1_000
-    static let maximumRequests = 64
-
-    var requests: [PendingAdminRequest] = []
-    var pauses = PauseRecord()
-    private var nextNumber: UInt64 = 1
-
-    mutating func takeNumber() -> UInt64 {
-        defer { nextNumber += 1 }
-        return nextNumber
-    }
-
-    func place(of number: UInt64) -> Int? {
-        requests.firstIndex { if case .asked(number, _) = $0.state { true } else { false } }
-    }
-
-    func place(ofID id: UInt64) -> Int? { requests.firstIndex { $0.id == id } }
-
-    func isSuspended(_ change: MembershipChange) -> Bool {
-        guard case .own(let id) = change.source else { return false }
-        return requests.contains { $0.id == id && $0.isSuspended }
-    }
-}
-
+// The requests of operators at the node that has received them (decision 0065).
 extension Replica {
-    func administer(_ request: AdminRequest, id: UInt64, now: Instant) {
-        if discovery.standing == .checking, !isStopping { return heldRequests.append(.administer(request, id: id)) }
-        let known = administration.pauses.members(previous: recordedConfiguration, now: now)
+    func administer(_ request: AdminRequest, id: UInt64, arrival: Instant, now: Instant) {
+        if discovery.standing == .checking, !isStopping {
+            return heldRequests.append(.administer(request, id: id, arrival: arrival))
+        }
+        if administration.pauses.covers(arrival) {
+            return effects.append(.administered(.refused(.stalled(identity.nodeID)), to: id))
+        }
+        // This turn may have brought the news of a later member with the same name.
+        let known = recordedConfiguration
         let members = request.leaver.flatMap(known.member(calledBy:)) == nil ? raft.configuration : known
         let request = request.resolved(in: members)
         if let refusal = refusal(of: request) ?? upgradeRefusal(of: request) {
@@ -47,16 +21,21 @@ extension Replica {
         administration.requests.append(
             PendingAdminRequest(
                 id: id, request, begin: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds),
-                end: now.advanced(byMilliseconds: Administration.timeoutMilliseconds),
+                end: now.advanced(byMilliseconds: PendingAdminRequests.timeoutMilliseconds),
                 removesMember: request.takesOut(of: members)))
     }
 
-    func noteAdminClient(_ state: AdminClientState, id: UInt64, now: Instant) {
-        if discovery.standing == .checking, !isStopping { return heldRequests.append(.adminClient(state, id: id)) }
-        guard let place = administration.place(ofID: id) else { return }
-        guard state == .gone else { return administration.requests[place].isSuspended = state == .uncertain }
-        let refusal = AdminRefusal(code: .unavailable, message: "the client has closed its connection")
-        fail(administration.requests[place], refusal, now: now)
+    func abandonAdminRequest(_ id: UInt64, now: Instant) {
+        if discovery.standing == .checking, !isStopping { return heldRequests.append(.adminDisconnected(id: id)) }
+        if let place = administration.place(ofID: id) { fail(administration.requests[place], .disconnected, now: now) }
+    }
+
+    /// Ends the operators' requests that have waited through a stall. One that a leader has begun keeps its outcome.
+    func resumeAdministration(now: Instant) {
+        administration.noteResumption(now: now)
+        for request in administration.requests where request.state != .queued { withdraw(request, now: now) }
+        if case .transferring? = membership.current?.step { raft.step(.cancelChange, now: now) }
+        cancelChanges(with: .stalled(identity.nodeID), now: now, where: \.isRevocable)
     }
 
     /// The reason why this node does not pass a request on; `nil` if it does.
@@ -69,7 +48,7 @@ extension Replica {
             return AdminRefusal(code: .unavailable, message: reason)
         }
         if let flaw = request.flaw { return AdminRefusal(code: .invalid, message: flaw) }
-        guard administration.requests.count < Administration.maximumRequests else {
+        guard administration.requests.count < PendingAdminRequests.maximumRequests else {
             return AdminRefusal(
                 code: .unavailable,
                 message:
@@ -82,7 +61,7 @@ extension Replica {
     func driveAdministration(now: Instant) {
         for request in administration.requests where now >= request.deadline { expire(request, now: now) }
         for request in administration.requests where isKnownToBeDone(request) { finishAdminRequest(request.id, .done) }
-        for request in administration.requests where !request.isSuspended {
+        for request in administration.requests {
             switch request.state {
             case .queued: break
             case .asked(_, let asked):
@@ -94,6 +73,7 @@ extension Replica {
     }
 
     private func route(_ previous: PendingAdminRequest, now: Instant) {
+        guard !previous.hasStalled else { return fail(previous, .stalled(identity.nodeID), now: now) }
         var pending = previous
         pending.request = pending.request.numbered(in: raft.configuration)
         // A leader of an older release would not notice.
@@ -199,7 +179,7 @@ extension Replica {
         return administration.requests.reduce(.never) { earliest, request in
             guard request.state != .queued else { return earliest }
             var due = request.deadline
-            if canRoute, !request.isSuspended, case .waiting(let until) = request.state { due = min(due, until) }
+            if canRoute, case .waiting(let until) = request.state { due = min(due, until) }
             return min(earliest, due)
         }
     }

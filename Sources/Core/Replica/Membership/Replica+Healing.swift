@@ -36,7 +36,7 @@ extension Replica {
 
     /// Records the disk before it is removed, so that no crash leaves a removal that purges do not know of.
     private func beginHealing(_ request: AdminRequest, now: Instant, wallClock: UInt64) {
-        let deadline: Instant = now.advanced(byMilliseconds: Administration.timeoutMilliseconds)
+        let deadline: Instant = now.advanced(byMilliseconds: PendingAdminRequests.timeoutMilliseconds)
         membership.current = MembershipChange(source: .healer, request: request, deadline: deadline)
         guard let name = request.leaver, let instance = raft.configuration.member(calledBy: name)?.instance else {
             return

@@ -85,7 +85,7 @@ extension Replica {
     private func awaitPromotion(beforeRemoving name: String, now: Instant) {
         let successors = raft.configuration.members.filter(\.isToBePromoted)
         let isCatchingUp = successors.contains { $0.instance != nil && !raft.isSilent($0.number, now: now) }
-        let latest = now.advanced(byMilliseconds: Administration.answerMarginMilliseconds)
+        let latest = now.advanced(byMilliseconds: PendingAdminRequests.answerMarginMilliseconds)
         if isCatchingUp, let deadline = membership.current?.deadline, latest < deadline {
             membership.current?.step = .pausing(until: now.advanced(byMilliseconds: Enrollment.pauseMilliseconds))
             return

@@ -38,6 +38,23 @@ struct MembershipChange {
     var copyCheck: CopyCheck?
     var enrollment: Enrollment?
 
+    /// True if an operator has asked for it, and it has reached neither the log nor the engine's transfer.
+    var isRevocable: Bool {
+        switch (source, step) {
+        case (.healer, _), (_, .committing), (_, .transferring): false
+        default: true
+        }
+    }
+
+    /// True if the change can go on now: the engine has become free since the last attempt.
+    func isReadyToAdvance(in raft: borrowing Raft) -> Bool {
+        switch step {
+        case .waiting: if case .transfer = request { raft.transferTarget == nil } else { raft.canReconfigure }
+        case .dialled: raft.canReconfigure
+        case .dialling, .pausing, .checking, .proving, .committing, .transferring: false
+        }
+    }
+
     /// The sender may not know the number that this leader has given to a leave.
     func isForwarded(_ forwarded: AdminRequest, by sender: Identity) -> Bool {
         guard case .peer(let header, _) = source else { return false }
@@ -68,9 +85,6 @@ struct Membership {
 extension Replica {
     /// Goes on with changes of membership. Once a turn, before the engine's.
     func driveMembership(now: Instant) {
-        if PauseRecord.isPause(turnDue: deadline, now: now) {
-            administration.pauses.notePause(after: recordedConfiguration, now: now)
-        }
         guard membership.current != nil || !membership.queue.isEmpty || !administration.requests.isEmpty else { return }
         settleChange(now: now)
         driveAdministration(now: now)
@@ -88,7 +102,8 @@ extension Replica {
     var membershipDeadline: Instant {
         var due = administrationDeadline
         if let change = membership.current {
-            due = min(due, isReadyToAdvance(change) ? change.copyCheck?.nextQuestion ?? .zero : change.deadline)
+            due = min(
+                due, change.isReadyToAdvance(in: raft) ? change.copyCheck?.nextQuestion ?? .zero : change.deadline)
             if case .pausing(let until) = change.step { due = min(due, until) }
         } else if !membership.queue.isEmpty {
             due = .zero
@@ -104,6 +119,7 @@ extension Replica {
         guard raft.isLeader, header.term == raft.currentTerm else {
             return refuse(source, .notLeader, "\(identity.nodeID) is not the leader", now: now)
         }
+        if administration.pauses.covers(now) { return answer(source, .refused(.stalled(identity.nodeID)), now: now) }
         guard membership.queue.count < Membership.maximumQueue else {
             return refuse(
                 source, .unavailable, "\(membership.queue.count) membership changes are already pending; retry later",
@@ -113,7 +129,8 @@ extension Replica {
             MembershipChange(
                 source: source, request: request.numbered(in: raft.configuration),
                 deadline: now.advanced(
-                    byMilliseconds: Administration.timeoutMilliseconds - Administration.answerMarginMilliseconds)))
+                    byMilliseconds: PendingAdminRequests.timeoutMilliseconds
+                        - PendingAdminRequests.answerMarginMilliseconds)))
     }
 
     /// A node that no longer leads gives its changes back: the next leader is asked, and finds out which are done.
@@ -133,19 +150,21 @@ extension Replica {
         }
     }
 
-    /// Drops the changes that their sender has withdrawn. If it still waits for an equal one, it sends that again.
-    func cancelChanges(now: Instant, where isWithdrawn: (MembershipChange) -> Bool) {
-        let message = "the request was withdrawn"
+    /// Drops changes. After the default response, a sender that still waits for an equal one sends that again.
+    func cancelChanges(
+        with refusal: AdminRefusal = AdminRefusal(code: .notLeader, message: "the request was withdrawn"),
+        now: Instant, where isWithdrawn: (MembershipChange) -> Bool
+    ) {
         for change in membership.queue.removeAll() {
             if isWithdrawn(change) {
-                refuse(change.source, .notLeader, message, now: now)
+                answer(change.source, .refused(refusal), now: now)
             } else {
                 membership.queue.append(change)
             }
         }
         guard let change = membership.current, isWithdrawn(change) else { return }
         if case .transferring = change.step { raft.step(.cancelChange, now: now) }
-        refuseChange(.notLeader, message, now: now)
+        endChange(.refused(refusal), now: now)
     }
 
     private func answer(_ source: MembershipChange.Source, _ answer: AdminResponse, now: Instant) {
@@ -178,18 +197,8 @@ extension Replica {
 
     // MARK: One change
 
-    /// True if the change can go on now: the engine has become free since the last attempt.
-    private func isReadyToAdvance(_ change: MembershipChange) -> Bool {
-        switch change.step {
-        case _ where administration.isSuspended(change): false
-        case .waiting: if case .transfer = change.request { raft.transferTarget == nil } else { raft.canReconfigure }
-        case .dialled: raft.canReconfigure
-        case .dialling, .pausing, .checking, .proving, .committing, .transferring: false
-        }
-    }
-
     private func advanceChange(now: Instant) {
-        guard let change = membership.current, !administration.isSuspended(change) else { return }
+        guard let change = membership.current else { return }
         switch (change.step, change.request) {
         // Without a cluster ID in the question, a node with a cluster of its own would pass for an empty one.
         case (.waiting, .join(let nodeID, let address, let asLearner)):

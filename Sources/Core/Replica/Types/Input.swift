@@ -48,9 +48,12 @@ public enum Input: Sendable {
     // MARK: Membership
 
     /// An operator asks for a change; answered by `Effect.administered` with the same id.
-    case administer(AdminRequest, id: UInt64)
-    /// That operator's connection has changed. The request is answered in any case.
-    case adminClient(AdminClientState, id: UInt64)
+    /// `arrival` is the time at which the request reached this machine.
+    case administer(AdminRequest, id: UInt64, arrival: Instant)
+    /// That operator has closed at least the sending side of the connection. The request is answered in any case.
+    case adminDisconnected(id: UInt64)
+    /// The process has not run for ``Members/PauseRecord/stallMilliseconds`` or longer. Precedes all that has waited.
+    case resumed
     /// The answer to an `Effect.requestJoin`.
     case joinAnswered(JoinAnswer)
     /// The answer to an `Effect.probe`.

@@ -15,7 +15,6 @@ protocol Responder: AnyObject {
     var pendingBytes: Int { get }
 
     func readPart(of id: RequestID, count: Int, _ take: @escaping ([UInt8], Bool) -> Void)
-    func confirmClient(then confirmed: @escaping () -> Void)
     func setInputEndHook(_ id: RequestID, _ hook: @escaping () -> Void)
     func setCloseHook(_ id: RequestID, _ hook: @escaping () -> Void)
     func reserve(

@@ -58,9 +58,11 @@ public struct ResponseHandle {
     /// True if the client has closed its sending side: only a write shows whether it still reads. Also true once it is gone.
     public var hasClientEnded: Bool { responder.hasClientEnded }
 
-    /// Calls `confirmed` once the client is known to wait for the response, usually at once, and never if it has gone.
-    /// The connection then closes. A client that has only closed its sending side still waits.
-    public func confirmClient(then confirmed: @escaping () -> Void) { responder.confirmClient(then: confirmed) }
+    /// As ``hasClientEnded``, but also if the end has not been read yet. It costs a system call.
+    public var hasClientDisconnected: Bool { hasClientEnded || client.connection.hasPeerEnded }
+
+    /// See ``HTTPClientIdentity/inputAgeMilliseconds``.
+    public var inputAgeMilliseconds: UInt64 { client.inputAgeMilliseconds }
 
     /// Calls `hook` if the client closes its sending side from now on, before the response. Over HTTP/2 that closes the
     /// connection instead.
@@ -89,6 +91,8 @@ public struct HTTPClientIdentity {
     public var certificateNames: [String] { connection.peerNames }
     /// The common name in its certificate, at a port for clients; nil without one.
     public var commonName: String? { connection.peerCommonName }
+    /// The time since its last bytes reached this machine. It costs a system call.
+    public var inputAgeMilliseconds: UInt64 { connection.inputAgeMilliseconds }
 }
 
 /// The body of a response that is written in parts.

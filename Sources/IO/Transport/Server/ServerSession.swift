@@ -44,7 +44,6 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private var hasPeerEnded = false
     /// Those of answered requests stay until the next is set.
     private var inputEndHooks: [(id: ServerConnection.RequestID, hook: () -> Void)] = []
-    private var probe: ClientProbe?
     private var lingerEnd: UInt64 = 0
     /// The total number of bytes written to the connection.
     private(set) var writtenBytes = 0
@@ -114,12 +113,6 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     func setCloseHook(_ id: ServerConnection.RequestID, _ hook: @escaping () -> Void) {
         guard isConnected else { return server.loop.defer(hook) }
         closeHooks[id] = hook
-    }
-
-    func confirmClient(then confirmed: @escaping () -> Void) {
-        guard isConnected else { return }
-        if probe == nil, tcp.hasPeerEnded { probe = ClientProbe(of: self) }
-        if let probe { probe.confirm(then: confirmed) } else { confirmed() }
     }
 
     func setInputEndHook(_ id: ServerConnection.RequestID, _ hook: @escaping () -> Void) {
@@ -290,12 +283,8 @@ extension ServerSession {
     private func writeOutput() -> Bool {
         var hasWritten = false
         while !tcp.isCongested {
-            var output = connection.takeOutput()
+            let output = connection.takeOutput()
             guard !output.isEmpty else { break }
-            if let probe, probe.isByteAhead {
-                output.removeFirst()
-                probe.isByteAhead = false
-            }
             write(output)
             hasWritten = true
         }
@@ -349,7 +338,6 @@ extension ServerSession {
         (closeHooks, partReader, bodyPermit) = ([:], nil, nil)
         laterResponses = [:]
         inputEndHooks = []
-        probe?.close()
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }
         closeStreams()

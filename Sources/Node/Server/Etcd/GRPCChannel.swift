@@ -80,11 +80,8 @@ struct GRPCChannel: EtcdChannel {
     var hasClientLeft: Bool { false }
     /// On a crowded connection each stream gets one message at a time.
     var isWritable: Bool { stream.pendingBytes < (session.pendingBytes < GRPCChannel.freeBytes ? 16 << 10 : 1) }
-
-    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) {
-        // discarded: HTTP/2 has no half-close, and the end of the call reports a client that has gone
-        if !session.hasClientClosed { _ = start() }
-    }
+    var hasClientDisconnected: Bool { session.hasClientClosed }
+    var inputAgeMilliseconds: UInt64 { session.client.inputAgeMilliseconds }
 
     func needsPermit(for byteCount: Int) -> Bool { session.pendingBytes + byteCount > GRPCChannel.freeBytes }
 

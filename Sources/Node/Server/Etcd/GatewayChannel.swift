@@ -45,8 +45,10 @@ final class GatewayChannel: EtcdChannel {
     var isMultiplexed: Bool { false }
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
+    var hasClientDisconnected: Bool { handle.hasClientDisconnected }
+    var inputAgeMilliseconds: UInt64 { handle.inputAgeMilliseconds }
 
-    func watchClient(_ start: @escaping () -> (AdminClientState) -> Void) { handle.watchClient(start) }
+    func onInputEnd(_ hook: @escaping () -> Void) { handle.onInputEnd(hook) }
 
     func needsPermit(for byteCount: Int) -> Bool { byteCount > ResponseHandle.largeBytes }
 

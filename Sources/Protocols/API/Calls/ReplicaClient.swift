@@ -20,9 +20,10 @@ public protocol ReplicaClient: AnyObject {
     /// Sends a request to the replica. `completion` runs later, once.
     func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void)
     /// Passes on an operator's request.
-    /// - Returns: a closure to call when the state of the operator's connection changes.
-    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) -> (AdminClientState) ->
-        Void
+    /// - Parameter ageMilliseconds: the time since it reached this machine.
+    /// - Returns: a closure to call if the operator disconnects.
+    func submit(_ change: AdminRequest, ageMilliseconds: UInt64, then completion: @escaping (AdminResponse) -> Void)
+        -> () -> Void
     /// Writes a line of the audit log.
     func audit(_ event: AuditEvent)
     /// - Parameter clientAddress: the node's address for clients; `nil` without a client port.
@@ -98,4 +99,23 @@ extension ReplicaClient {
 extension ClientRequest.Body {
     /// A linearizable read of no data, which every caller may make.
     public static var readBarrier: ClientRequest.Body { .read(.revision, .linearizable) }
+}
+
+extension ReplicaClient {
+    /// Executes an operator's request while its client waits. A half-close counts as a disconnect, since a relay passes
+    /// a close on as one.
+    /// - Returns: a closure to call when the connection closes.
+    public func administer(
+        _ change: AdminRequest, by sender: String, on connection: any AdminConnection,
+        then completion: @escaping (AdminResponse) -> Void
+    ) -> () -> Void {
+        let abandon = submit(change, ageMilliseconds: connection.inputAgeMilliseconds, then: completion)
+        if connection.hasClientDisconnected {
+            abandon()
+        } else {
+            audit(.administered(change.words, by: sender))
+            connection.onInputEnd(abandon)
+        }
+        return abandon
+    }
 }

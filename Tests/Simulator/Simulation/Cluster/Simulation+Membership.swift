@@ -8,28 +8,18 @@ extension Simulation {
     // MARK: Operators
 
     /// Has an operator ask `node`. The answer comes in `adminAnswers`; a node that does not run answers nothing.
+    /// - Parameter delay: the milliseconds between the request's arrival and the turn that reads it.
     @discardableResult
-    public func administer(_ request: AdminRequest, at node: Int) -> UInt64 {
+    public func administer(_ request: AdminRequest, at node: Int, readAfter delay: UInt64 = 0) -> UInt64 {
         defer { nextAdminRequest += 1 }
-        queue.add(.input(.administer(request, id: nextAdminRequest), node: node, boot: nodes[node].boot), at: now)
+        let input = Input.administer(request, id: nextAdminRequest, arrival: nodes[node].clock.local(now))
+        queue.add(.input(input, node: node, boot: nodes[node].boot), at: now.advanced(byMilliseconds: delay))
         return nextAdminRequest
     }
 
-    /// The operator closes the connection of a request. The node needs a round trip to tell that from a half-close.
+    /// The operator closes the connection of a request, or only its sending side.
     public func abandon(_ id: UInt64, at node: Int) {
-        let boot = nodes[node].boot
-        queue.add(.input(.adminClient(.uncertain, id: id), node: node, boot: boot), at: now)
-        finishProbe(of: id, at: node, boot: boot, hasBegun: !nodes[node].isPaused)
-    }
-
-    private func finishProbe(of id: UInt64, at node: Int, boot: UInt64, hasBegun: Bool) {
-        after(milliseconds: 10) { simulation in
-            guard simulation.nodes[node].boot == boot else { return }
-            guard hasBegun else {
-                return simulation.finishProbe(of: id, at: node, boot: boot, hasBegun: !simulation.nodes[node].isPaused)
-            }
-            simulation.deliver(.adminClient(.gone, id: id), to: node, boot: boot)
-        }
+        queue.add(.input(.adminDisconnected(id: id), node: node, boot: nodes[node].boot), at: now)
     }
 
     func administered(_ answer: AdminResponse, id: UInt64) {

@@ -232,6 +232,9 @@ extension Simulation {
         if now.milliseconds(since: since) > settings.replica.raft.electionTimeoutMaxMilliseconds {
             counters.add(.longPause)
         }
+        if now.milliseconds(since: since) >= PauseRecord.stallMilliseconds {
+            deliver(.resumed, to: place, boot: node.boot)
+        }
         let backlog = node.backlog
         node.backlog = []
         for input in backlog { deliver(input, to: place, boot: node.boot) }

@@ -61,7 +61,7 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
         simulation.ask(request.body, at: node.place) { if let answer = $0 { completion(answer) } }
     }
 
-    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) -> (AdminClientState) -> Void {
+    func submit(_: AdminRequest, ageMilliseconds _: UInt64, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
         preconditionFailure("simulated operators do not use etcd's API")
     }
 
