@@ -33,7 +33,8 @@ def work(urls: list[str], thread: str, stop_file: Path, is_fenced: bool) -> None
     claims: dict[str, str] = {}
     builder = StateGraph(Count).add_node(step).add_edge(START, "step")
     builder.add_conditional_edges("step", lambda state: "step" if state["count"] % STEPS_OF_A_RUN else END)
-    saver = RaftdSaver(client, lease=claims.get if is_fenced else None, layout="keys" if int(thread) % 2 else "auto")
+    # Only the lease may reject a write.
+    saver = RaftdSaver(client, lease=claims.get if is_fenced else None, exclusive=False)
     graph = builder.compile(checkpointer=saver)
     while not stop_file.exists():
         with suppress(LeaseHeld, LeaseLost), client.lease(thread, owner=owner, ttl=LEASE_TTL, wait=LEASE_TTL) as lease:

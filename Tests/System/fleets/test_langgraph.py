@@ -1,4 +1,4 @@
-"""Twenty workers share ten LangGraph threads, half in logs and half on keys. Every 5 s a lease's holder is paused."""
+"""Twenty workers share ten LangGraph threads. Every 5 s a lease's holder is paused."""
 
 import time
 from itertools import pairwise
@@ -13,15 +13,14 @@ WORKERS = 20
 THREADS = 10
 
 
-def saver(client, **options):
+def saver(client):
     from raftd.langgraph import RaftdSaver  # Too slow for collection.
 
-    return RaftdSaver(client, **options)
+    return RaftdSaver(client)
 
 
 def run(new_fleet, random, seconds, is_fenced):
     fleet = new_fleet(".langgraph_worker", STEADY_FLAGS)
-    saver(fleet.client).migrate()
     stop_file = fleet.cluster.data / "stop"
     workers = [fleet.start("work", fleet.urls, str(n % THREADS), stop_file, is_fenced) for n in range(WORKERS)]
 
@@ -45,9 +44,7 @@ def late_checkpoints(client):
     """Those that were stored after the lease of their run had expired."""
     last = client.put("held/end", "")
     ends = {}
-    # On keys, each checkpoint has a key of its run.
-    checkpoints = [(each.key, each.key.split("/")[2], each.revision) for each in client.list("langgraph/runs/")]
-    checkpoints = [each for each in checkpoints if int(each[0].split("/")[3]) % 2]
+    checkpoints = []
     with client.feed(keys="held/", sessions="langgraph/", from_revision=1) as changes:
         while (change := next(changes)).revision < last:
             if isinstance(change, KeyChange) and change.value is None:
@@ -70,7 +67,7 @@ def test_no_checkpoint_is_stored_after_its_lease(new_fleet, random, seconds):
     client = run(new_fleet, random, seconds, is_fenced=True)
     assert not late_checkpoints(client)
     assert not branches(client)
-    assert len(list(client.sessions("langgraph/"))) == THREADS // 2
+    assert len(list(client.sessions("langgraph/"))) == THREADS
     assert list(client.list("rejected/")), "no fence was shown to hold"
 
 
@@ -85,7 +82,7 @@ def test_a_lost_checkpoint_is_detected(client):
 
     config = {"configurable": {"thread_id": "1", "checkpoint_ns": ""}}
     for run_id in "abc":
-        config = saver(client, layout="keys").put(config, empty_checkpoint(), {"run_id": run_id}, {})
+        config = saver(client).put(config, empty_checkpoint(), {"run_id": run_id}, {})
     assert not branches(client)
     saver(client).delete_for_runs(["b"])
     assert branches(client) == [config]

@@ -1,13 +1,16 @@
 """LangGraph threads, as the Python client stores them."""
 
+import os
 import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 from playwright.sync_api import expect
 from testbed.cluster import Cluster
+from testbed.history import check_out
 from testbed.node import Node
 from testbed.programs import REPOSITORY, Programs
 from testbed.timings import STEADY_FLAGS
@@ -29,7 +32,10 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 def write_threads(node: Node, layout: str) -> None:
     command = [sys.executable, "-Bm", f"{__package__}.langgraph_threads", node.url, layout]
-    subprocess.run(command, cwd=REPOSITORY / "Tests", check=True)
+    with TemporaryDirectory() as folder:
+        checkout = REPOSITORY if layout == "logs" else check_out("0.10", Path(folder))
+        environment = os.environ | {"PYTHONPATH": str(checkout / "clients/python/src")}
+        subprocess.run(command, cwd=REPOSITORY / "Tests", env=environment, check=True)
 
 
 @pytest.mark.parametrize(

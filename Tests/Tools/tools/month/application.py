@@ -48,7 +48,6 @@ class Application:
         self._tokens = {name: create(f"raftctl token create {name} {rules}").strip() for name, rules in TOKENS.items()}
         with ExitStack() as stack:
             self._stack = stack
-            RaftdSaver(self.client("graphs")).migrate()
             ports = [self._start_chat_worker(number) for number in (1, 2)]
             self.probe = Probe("any", self._seed, self.client("probes"))
             self.users += [

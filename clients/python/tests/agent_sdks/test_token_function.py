@@ -89,12 +89,10 @@ async def test_a_cached_file_needs_the_rule_for_its_heap(closed):
             await using(token_for(closed, ["kv/*"]), store.aget(("scans",), "large"))
 
 
-@pytest.mark.parametrize("layout", ["keys", "auto"])
 @in_loop
-async def test_a_cached_checkpoint_needs_the_rules_for_its_values(closed, layout):
+async def test_a_cached_checkpoint_needs_the_rules_for_its_values(closed):
     async with shared_client(closed) as client:
-        await RaftdSaver(client).amigrate([])
-        saver = RaftdSaver(client, layout=layout)
+        saver = RaftdSaver(client)
         config = await put(saver, uuid4().hex)
         assert await saver.aget_tuple(config)
         folders = {each.key.split("/")[1] async for each in client.list("langgraph/")} - {"threads"}
@@ -103,24 +101,11 @@ async def test_a_cached_checkpoint_needs_the_rules_for_its_values(closed, layout
             await using(limited, saver.aget_tuple(config))
 
 
-@pytest.mark.parametrize("order", [(True, False), (False, True)])
-@in_loop
-async def test_each_token_gets_the_layout_that_it_may_write(closed, order):
-    async with shared_client(closed) as client:
-        saver = RaftdSaver(client)
-        await saver.amigrate([])
-        tokens = {True: TOKEN.get(), False: token_for(closed, ["kv/langgraph/*"])}
-        for may_use_logs in order:
-            await using(tokens[may_use_logs], put(saver, thread := uuid4().hex))
-            assert bool(await client.session(f"langgraph/{thread}").info()) == may_use_logs
-
-
 @pytest.mark.parametrize("order", [("own", "own", "other"), ("own", "other", "own")])
 @in_loop
 async def test_concurrent_writes_to_a_thread_keep_their_tokens(closed, order):
     async with shared_client(closed) as client:
         saver = RaftdSaver(client)
-        await saver.amigrate([])
         tokens = {"own": TOKEN.get(), "other": token_for(closed, ["kv/other"])}
         config = await put(saver, uuid4().hex)
         writes = [
@@ -154,12 +139,10 @@ async def test_cached_conversations_and_ids_need_the_rule_for_their_log(closed):
                 await using(other, call())
 
 
-@pytest.mark.parametrize("layout", ["keys", "auto"])
 @in_loop
-async def test_a_write_to_a_cached_checkpoint_needs_its_own_rules(closed, layout):
+async def test_a_write_to_a_cached_checkpoint_needs_its_own_rules(closed):
     async with shared_client(closed) as client:
-        await RaftdSaver(client).amigrate([])
-        saver = RaftdSaver(client, layout=layout)
+        saver = RaftdSaver(client)
         config = await put(saver, uuid4().hex)
         checkpoint = (await saver.aget_tuple(config)).checkpoint
         with pytest.raises(Forbidden):
@@ -199,16 +182,15 @@ async def test_the_sweep_of_one_token_does_not_delay_that_of_another(closed, mon
         assert await artifacts.load(service, "bob", "old") is None
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
 @in_loop
-async def test_a_blocking_client_calls_its_token_function_outside_the_event_loop(closed, layout):
+async def test_a_blocking_client_calls_its_token_function_outside_the_event_loop(closed):
     def token():
         return asyncio.run(asyncio.sleep(0, TOKEN.get()))
 
     name = uuid4().hex
     TOKEN.set(token_for(closed, ["*"]))
     with Client(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
-        saver, store = RaftdSaver(client, layout=layout), RaftdStore(client)
+        saver, store = RaftdSaver(client), RaftdStore(client)
         await saver.aput_writes(config := await put(saver, name), [("text", TEXT)], "task")
         assert (await saver.aget_tuple(config)).pending_writes
         await store.aput((name,), "note", {})

@@ -164,19 +164,15 @@ async def test_a_long_thread_gains_turns_during_the_copy(client, copy, monkeypat
         assert await chat.read(chat.new) == expected
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
 @pytest.mark.parametrize("method", ["aget_tuple", "aput_writes"])
 @with_client
-async def test_a_turn_in_a_thread_of_the_target_during_the_copy_stays_the_newest(
-    client, copy, layout, method, monkeypatch
-):
+async def test_a_turn_in_a_thread_of_the_target_during_the_copy_stays_the_newest(client, copy, method, monkeypatch):
     async def talk_first(saver, *arguments):
         monkeypatch.undo()
         await chat.add(chat.new, "x")
         return await getattr(saver, method)(*arguments)
 
     chat = chat_of("threads", client)
-    chat.new = RaftdSaver(client, layout=layout)
     await chat.add(chat.old, "a")
     await copy(chat.old, chat.new)
     await chat.add(chat.old, "b")

@@ -1,6 +1,7 @@
 """The fixtures of the tests of the checkpointer and the store."""
 
 import time
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -9,15 +10,19 @@ from raftd._messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
+from .releases import on_keys, released
 
 
-@pytest.fixture(scope="module", autouse=True)
-def default_layout(request):
-    """Savers store new threads in keys, unless the module sets LAYOUT."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(RaftdSaver.__init__.__kwdefaults__, "layout", getattr(request.module, "LAYOUT", "keys"))
-        patch.setitem(RaftdSaver.__init__.__kwdefaults__, "exclusive", False)
-        yield
+@pytest.fixture(params=["logs", "keys"])
+def writer_of(request):
+    """Creates a saver that writes the threads of a test in this layout, and may branch anywhere."""
+    return partial(RaftdSaver if request.param == "logs" else on_keys, exclusive=False)
+
+
+@pytest.fixture
+def old_client(node):
+    with released("0.11").Client(node.url, timeout=50) as client:
+        yield client
 
 
 @pytest.fixture
@@ -35,16 +40,12 @@ def large_values(request):
         yield
 
 
-@pytest.fixture(autouse=True)
-def no_value_cache(monkeypatch):
-    """The cache would hide a value that is missing from the store."""
-    monkeypatch.setattr("raftd.langgraph._keyed.reading.ValueCache.get", lambda *_: None)
-
-
 @pytest.fixture
 def no_pauses(monkeypatch):
     monkeypatch.setattr("raftd.langgraph._log.committing.Wait", lambda seconds: Wait(0))
     monkeypatch.setattr("raftd.langgraph._steps.Wait", lambda seconds: Wait(0))
+    steps = released("0.11").langgraph._steps
+    monkeypatch.setattr(steps, "Wait", lambda seconds, wait=steps.Wait: wait(0))
 
 
 @pytest.fixture

@@ -1,7 +1,7 @@
 """Threads that released clients have written to keys on a real node, in frozen_threads/RELEASE.json.xz.
 
-A file has the `keys` and `heaps` with their revisions, and for each thread the `histories` that the release's own client
-then read. RAFTD_REWRITE=1 makes test_frozen.py record a file that is missing.
+A file has the `keys` and `heaps` with their revisions, and for each thread the `histories` that its own client then
+read. RAFTD_REWRITE=1 makes test_frozen.py record a file that is missing.
 """
 
 import json

@@ -41,17 +41,12 @@ class MemoryClient(Client):
         self.before_change = self.before_call = lambda: None
         self.calls = self.bytes_read = self.bytes_written = 0
         self._page_size = page_size
-        self._expiring = set()
         self._lock = RLock()
         self._transport = SimpleNamespace(call=self._call, cluster=NOWHERE, pools=SimpleNamespace(is_closed=False))
 
     @property
     def size(self):
         return sum(len(entry.value) for entry in self.entries.values())
-
-    def expire(self):
-        """The time of all keys with a ttl is over."""
-        self.entries = {key: entry for key, entry in self.entries.items() if key not in self._expiring}
 
     def interpose(self, calls, action):
         """Runs `action` once, after so many more calls. Returns a list that then has its result."""
@@ -71,9 +66,9 @@ class MemoryClient(Client):
             self.calls += 1
             path, _, query = call.request.path.partition("?")
             if path == "/v1/txn":
-                answer = _json(self._transaction(json.loads(call.request.body), "ttl" in query))
+                answer = _json(self._transaction(json.loads(call.request.body)))
             elif path.startswith(HEAPS):
-                answer = self.heap_refusal or self._heap(unquote(path.removesuffix("/compose")), call.request)
+                answer = self.heap_refusal or self._heap(unquote(path), call.request)
                 if answer.status >= 300 and not call.accepts(answer):
                     raise refusal(call.request, answer, False)
             elif path.startswith(memory_logs.SESSIONS):
@@ -108,7 +103,7 @@ class MemoryClient(Client):
         if request.is_write:
             self._begin_change()
             self.revision += 1
-        found = self.entries.get(HEAPS + json.loads(request.body)["parts"][0] if request.method == "POST" else key)
+        found = self.entries.get(key)
         if request.headers.get("If-Match") not in (None, found and f'"{found.revision}"'):
             return Answer(412)
         if request.method == "DELETE":
@@ -117,7 +112,7 @@ class MemoryClient(Client):
             return Answer(404)
         if not request.is_write:
             return Answer(200, {"etag": str(found.revision), "content-length": str(len(found.value))}, found.value)
-        value = request.body.piece(0) if request.method == "PUT" else found.value
+        value = request.body.piece(0)
         self.bytes_written += len(request.body)
         self.entries[key] = KeyValue(key, value, self.revision)
         return _json({"revision": self.revision, "size": len(value), "digest": None})
@@ -129,15 +124,13 @@ class MemoryClient(Client):
                 raise Cut
             self.changes_left -= 1
 
-    def _transaction(self, document, has_ttl):
+    def _transaction(self, document):
         self._begin_change()
         assert all(len(part) <= 128 for part in document.values())
         succeeded = all(map(self._is_met, document["compare"]))
         operations = [pair for each in document["then" if succeeded else "else"] for pair in each.items()]
         assert len({operand["key"] for _, operand in operations}) == len(operations)
         self.revision += 1
-        if has_ttl:
-            self._expiring |= {operand["key"] for _, operand in operations}
         results = [{kind: self._apply(kind, operand)} for kind, operand in operations]
         return {"succeeded": succeeded, "revision": self.revision, "results": results}
 
@@ -161,11 +154,11 @@ class MemoryClient(Client):
 
 
 class FullClient(Client):
-    """A view of a MemoryClient that rejects transactions with a put while `is_full()`. Other views can still write."""
+    """A view of a MemoryClient that rejects writes with a put while `is_full()`. Other views can still write."""
 
     def __init__(self, memory, is_full=lambda: True):
         def send(call, lease=None):
-            if not (call.request.path.startswith("/v1/txn") and b'{"put":' in call.request.body and is_full()):
+            if not (b'{"put":' in (call.request.body or b"") and is_full()):
                 return memory._call(call)
             response = Answer(
                 507, body=b'{"error": "the state has reached --max-state-size", "code": "quota_exceeded"}'

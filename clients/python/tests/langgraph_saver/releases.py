@@ -32,3 +32,12 @@ def released(release):
     spec.loader.exec_module(package)
     import_module(f"{name}.langgraph")
     return package
+
+
+def on_keys(client, **options):
+    """A saver of release 0.11 that stores new threads in keys. It takes a MemoryClient, or a client of that release."""
+    package = released("0.11")
+    if not isinstance(client, package.Client):
+        transport = client._transport
+        client = type("View", (package.Client,), {"__init__": lambda _: None, "_transport": transport})()
+    return package.langgraph.RaftdSaver(client, layout="keys", **options)

@@ -14,7 +14,6 @@ from raftd.langgraph import RaftdSaver
 from .memory import MemoryClient
 from .threads import ENCRYPTED, DeltaLog, Log, on
 
-LAYOUT = "auto"
 ACTIONS = 8
 
 

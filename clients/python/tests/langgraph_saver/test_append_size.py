@@ -7,11 +7,9 @@ from raftd import Client, InvalidRequest
 from raftd.langgraph import RaftdSaver
 from testbed.cluster import Cluster
 
-from .releases import released
+from .releases import on_keys, released
 from .test_deployments import erase, logs
 from .threads import ENCRYPTED, chat, config, ids, latest, on, put
-
-LAYOUT = "auto"
 
 
 @pytest.fixture(scope="module", params=[1024, 65536])
@@ -31,7 +29,6 @@ def url(limit, programs, tmp_path_factory):
 def client(url):
     with Client(url, timeout=50) as client:
         erase(client)
-        RaftdSaver(client).migrate()
         yield client
 
 
@@ -70,11 +67,12 @@ def test_a_delta_with_many_ranges_fits(client, limit, random):
     assert latest(RaftdSaver(client), config()) == value
 
 
-def test_migrations_copies_and_rewrites_fit(client, limit, random):
+def test_migrations_copies_and_rewrites_fit(client, url, limit, random):
     place = config()
-    for number in range(20):
-        value = random.randbytes(limit)
-        place = put(RaftdSaver(client, layout="keys"), place, f"{number:02}", value, run=f"{number:036}")
+    with released("0.11").Client(url, timeout=50) as old:
+        for number in range(20):
+            value = random.randbytes(limit)
+            place = put(on_keys(old), place, f"{number:02}", value, run=f"{number:036}")
     put(RaftdSaver(client), config("merged"), "0")
     RaftdSaver(client).copy_thread("thread", "merged")
     assert RaftdSaver(client).migrate() == 1

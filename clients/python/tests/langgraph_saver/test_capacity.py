@@ -12,10 +12,10 @@ from testbed.archive import ARCHIVED, gauge
 from testbed.cluster import Cluster
 
 from .commands import raftctl
+from .releases import on_keys, released
 from .test_full_cluster import fill
 from .threads import chat, config, ids, latest, on, put
 
-LAYOUT = "auto"
 PATIENCE = ["--election-timeout-min=1000", "--election-timeout-max=1500"]
 
 
@@ -79,11 +79,12 @@ def test_a_full_cluster_names_the_remedies_and_they_work(programs, tmp_path, clo
     with Cluster.on_free_ports(programs, tmp_path, ["--max-state-size=1MiB", "--archive-after=never"], 1) as cluster:
         cluster.start()
         cluster.wait_upgraded()
-        with Client(cluster.nodes[0].url, timeout=50) as client:
+        url = cluster.nodes[0].url
+        with Client(url, timeout=50) as client, released("0.11").Client(url, timeout=50) as old:
             saver = RaftdSaver(client, ttl={"default_ttl": 10, "refresh_on_read": True}, part_size=20_000)
             kept = random.randbytes(50_000)
             for thread in ("pruned", "undone", "deleted", "expired", "keys"):
-                writer = RaftdSaver(client, layout="keys") if thread == "keys" else saver
+                writer = on_keys(old) if thread == "keys" else saver
                 first = put(writer, config(thread), "1", random.randbytes(70_000), run=f"first {thread}")
                 put(writer, first, "2", kept, run=thread)
             names = count()
@@ -100,6 +101,7 @@ def test_a_full_cluster_names_the_remedies_and_they_work(programs, tmp_path, clo
             ]:
                 with pytest.raises(RaftdError, match=r"^the cluster has reached its state limit.*prune.*migrate"):
                     when_full(action, *arguments)
+            assert when_full(latest, saver, config("keys")) == kept
             assert when_full(latest, saver, config("expired")) == kept and "was not refreshed" in caplog.text
             when_full(saver.prune, ["pruned"])
             when_full(saver.delete_for_runs, ["first undone"])

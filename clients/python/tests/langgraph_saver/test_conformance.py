@@ -18,9 +18,9 @@ WAYS = {
     "Client, awaited, lease": lambda blocking, awaited, lease: RaftdSaver(blocking, lease=lease),
     "AsyncClient, blocking, claim": lambda blocking, awaited, lease: InThread(awaited, lease=lease.claim),
     "encrypted": lambda blocking, awaited, lease: RaftdSaver(awaited, serde=ENCRYPTED),
-    "exclusive": lambda blocking, awaited, lease: InThread(blocking, exclusive=True),
-    "function, exclusive, ttl, parts": lambda blocking, awaited, lease: RaftdSaver(
-        awaited, lease=lambda thread: lease, exclusive=True, ttl={"default_ttl": 60}, part_size=400
+    "not exclusive": lambda blocking, awaited, lease: InThread(blocking, exclusive=False),
+    "function, ttl, parts": lambda blocking, awaited, lease: RaftdSaver(
+        awaited, lease=lambda thread: lease, ttl={"default_ttl": 60}, part_size=400
     ),
 }
 

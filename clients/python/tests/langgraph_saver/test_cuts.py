@@ -1,14 +1,14 @@
-"""A program may end between any two transactions."""
+"""A deletion from a thread on keys may end between any two transactions."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from itertools import count
 
 import pytest
-from raftd import KeyValue, NotFound
+from raftd import KeyValue
 from raftd.langgraph import RaftdSaver
 
 from .memory import Cut, MemoryClient
+from .releases import on_keys
 from .threads import config, latest, put
 
 pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
@@ -20,29 +20,13 @@ PART_SIZE = 300
 @pytest.fixture(scope="module")
 def entries(large_values: None) -> dict[str, KeyValue]:
     """A thread of three large checkpoints. One has more writes than a transaction can delete."""
-    saver = RaftdSaver(client := MemoryClient(), part_size=PART_SIZE)
+    saver = on_keys(client := MemoryClient(), part_size=PART_SIZE)
     place = config()
     for id, tasks in [("1", 1), ("2", 130), ("3", 1)]:
         place = put(saver, place, id, LARGE + id)
         for task in range(tasks):
             saver.put_writes(place, [("value", task)], f"task{task}")
     return dict(client.entries)
-
-
-def test_a_checkpoint_is_stored_whole_or_not_at_all() -> None:
-    outcomes = []
-    for changes in count():
-        saver = RaftdSaver(client := MemoryClient(), part_size=PART_SIZE)
-        first = put(saver, config(), "1", "old")
-        client.changes_left = changes
-        try:
-            put(saver, first, "2", LARGE)
-        except Cut:
-            outcomes.append(latest(saver, config()))
-        else:
-            assert latest(saver, config()) == LARGE
-            break
-    assert len(outcomes) > 3 and set(outcomes) == {"old"}
 
 
 @pytest.mark.parametrize(
@@ -52,7 +36,6 @@ def test_a_checkpoint_is_stored_whole_or_not_at_all() -> None:
         lambda saver: saver.delete_for_runs(["run"]),
         lambda saver: saver.prune(["thread"]),
         lambda saver: saver.prune(["thread"], strategy="delete"),
-        lambda saver: saver.copy_thread("thread", "copy"),
     ],
 )
 @pytest.mark.parametrize("part_size", [PART_SIZE, 1 << 19])
@@ -71,8 +54,6 @@ def test_what_was_cut_can_be_repeated(
             client.changes_left = None
             assert all(saved in before for saved in RaftdSaver(client).list(config())), "what is left is whole"
             assert latest(RaftdSaver(client), config()) in (None, LARGE + "3")
-            with suppress(NotFound):
-                assert latest(RaftdSaver(client), config("copy")) in (None, LARGE + "3")
             operation(RaftdSaver(client))
             assert values(client) == values(whole)
     assert changes >= 3
@@ -92,16 +73,16 @@ def test_writes_of_a_task_are_one_value() -> None:
 
 
 def test_pruning_takes_what_a_dead_writer_has_left():
-    saver = RaftdSaver(client := MemoryClient(), part_size=PART_SIZE)
+    saver = on_keys(client := MemoryClient(), part_size=PART_SIZE)
     first = put(saver, config(), "1", "old")
     before = values(client)
     client.changes_left = 3
     with pytest.raises(Cut):
         put(saver, first, "2", LARGE)
     client.changes_left = None
-    client.expire()
+    client.entries = {key: entry for key, entry in client.entries.items() if "/uploads/" not in key}  # their TTL
     assert values(client) != before
-    saver.prune(["thread"])
+    RaftdSaver(client).prune(["thread"])
     assert values(client) == before
 
 

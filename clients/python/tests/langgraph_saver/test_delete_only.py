@@ -9,6 +9,7 @@ from raftd._messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import Cut, FullClient, MemoryClient
+from .releases import on_keys
 from .test_cuts import values
 from .test_races import REMOVALS, check, checkpoint, overtaken, saver_of, thread
 from .test_released import ENTRIES
@@ -26,7 +27,7 @@ def when_full(action):
 
 
 def history(names, run_of=lambda name: name):
-    saver = RaftdSaver(client := MemoryClient())
+    saver = on_keys(client := MemoryClient())
     place = config()
     for name in names:
         place = put(saver, place, name, name, run=run_of(name))
@@ -83,9 +84,9 @@ def test_a_long_deletion_that_is_interrupted_never_exposes_an_earlier_state(remo
 
 @pytest.mark.parametrize("removal", REMOVALS)
 @pytest.mark.parametrize(("parent", "shared"), ["1a", "3b"])
-def test_a_write_at_each_moment_stays_complete(parent, shared, removal):
+def test_a_write_at_each_moment_stays_complete(parent, shared, removal, writer_of):
     def write(saver):
-        saver.put(config(checkpoint=parent), checkpoint("4", shared), {}, {})
+        writer_of(saver._runner._client, part_size=600).put(config(checkpoint=parent), checkpoint("4", shared), {}, {})
 
     for saver in overtaken(thread(), when_full(REMOVALS[removal]), write):
         assert consistent_ids(saver)[:1] in ([["4"], []] if removal == "thread" else [["4"]])
@@ -107,9 +108,12 @@ def test_two_deletions_at_each_moment_end_as_if_one_ran_first(slow, fast):
 
 def test_a_copy_that_brings_checkpoints_back_stays_complete(monkeypatch):
     monkeypatch.setattr(MemoryClient, "heap_refusal", Answer(403))
-    saver = saver_of(client := MemoryClient(thread()))
-    saver.copy_thread("thread", "backup")
-    for saver in overtaken(client.entries, when_full(REMOVALS["prune"]), lambda it: it.copy_thread("backup", "thread")):
+    on_keys(client := MemoryClient(thread())).copy_thread("thread", "backup")
+
+    def bring_back(saver):
+        on_keys(saver._runner._client, part_size=600).copy_thread("backup", "thread")
+
+    for saver in overtaken(client.entries, when_full(REMOVALS["prune"]), bring_back):
         assert consistent_ids(saver) in (["3"], ["3", "2", "1"])
 
 
@@ -124,7 +128,7 @@ def test_a_regular_turn_ends_a_delete_only_turn():
 
     seen = []
     client = history("123")
-    client.interpose(1, lambda: take_turn(saver_of(client)))
+    client.interpose(3, lambda: take_turn(saver_of(client)))
     REMOVALS["prune"](saver_of(FullClient(client)))
     assert len({size for is_taken, size in seen if is_taken}) == 1, "nothing is deleted during the other turn"
     assert not seen[-1][0] and ids(saver_of(client).list(config())) == ["3"]
@@ -198,7 +202,7 @@ def test_space_for_the_turn_but_not_for_the_head_is_enough():
 
 
 def test_a_thread_that_lost_its_head_rejects_a_stale_exclusive_write():
-    saver = RaftdSaver(client := history("123"), exclusive=True)
+    saver = RaftdSaver(client := history("123"))
     REMOVALS["run"](RaftdSaver(FullClient(client)))
     with pytest.raises(Conflict):
         put(saver, config(checkpoint="1"), "4")
@@ -209,7 +213,7 @@ def test_a_thread_that_lost_its_head_rejects_a_stale_exclusive_write():
 def test_threads_of_release_0_3_and_threads_with_many_namespaces_are_deleted():
     saver = RaftdSaver(client := MemoryClient(ENTRIES))
     for number in range(150):
-        put(saver, put(saver, config(namespace=str(number)), "1"), "2")
+        put(on_keys(client), put(on_keys(client), config(namespace=str(number)), "1"), "2")
     threads = {saved.config["configurable"]["thread_id"] for saved in saver.list(None)}
     full = RaftdSaver(FullClient(client))
     full.prune(threads)
@@ -218,7 +222,10 @@ def test_threads_of_release_0_3_and_threads_with_many_namespaces_are_deleted():
     assert not client.entries
 
 
-def test_a_write_in_a_full_cluster_still_fails():
-    saver = RaftdSaver(FullClient(history("1")))
-    with pytest.raises(RaftdError, match="max-state-size"):
-        saver.copy_thread("thread", "copy")
+def test_a_write_in_a_full_cluster_fails_and_leaves_the_thread_on_keys():
+    before = values(client := history("1"))
+    saver = RaftdSaver(FullClient(client))
+    for write in (lambda: saver.copy_thread("thread", "copy"), lambda: put(saver, config(checkpoint="1"), "2")):
+        with pytest.raises(RaftdError, match="max-state-size"):
+            write()
+    assert values(client) == before

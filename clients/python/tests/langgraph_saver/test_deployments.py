@@ -1,4 +1,4 @@
-"""Which layout a cluster gets, and what older clients, tokens and formats make of logs."""
+"""What older clients, tokens and exports make of logs, and of threads on keys."""
 
 import re
 import time
@@ -11,18 +11,15 @@ import raftd
 from langgraph.types import Command
 from raftd import Client, Conflict, Forbidden, RaftdError, SessionDelete
 from raftd.langgraph import RaftdSaver, RaftdStore
-from testbed.cluster import Cluster
 
 from .commands import raftctl
-from .releases import released
+from .releases import on_keys, released
 from .threads import DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
-LAYOUT = "auto"
 RELEASES = [
     "0.6",
     *(pytest.param(release, marks=pytest.mark.nightly(job="langgraph-logs")) for release in ("0.5", "0.4")),
 ]
-WARNING = "call saver.migrate()"
 
 
 def erase(client):
@@ -53,17 +50,12 @@ def turn(saver, line, place=None):
 
 
 @pytest.mark.parametrize("old_saver", RELEASES, indirect=True)
-def test_a_deployment_stays_on_keys_until_it_migrates(client, old_saver, caplog):
+def test_a_thread_is_closed_to_releases_without_logs_after_its_first_write(client, old_saver):
     turn(old_saver, "old")
     saver = RaftdSaver(client)
-    turn(saver, "new")
-    turn(RaftdSaver(client), "new", on("second"))
-    assert (turn(old_saver, "old"), logs(client)) == (["old", "new", "old"], [])
-    assert caplog.text.count(WARNING) == 1
-    assert saver.migrate() == 2
-    assert turn(saver, "log") == ["old", "new", "old", "log"]
-    turn(saver, "log", on("third"))
-    assert logs(client) == ["second", "third", "thread"]
+    assert saver.get_tuple(on()) == old_saver.get_tuple(on())
+    assert (turn(old_saver, "old"), logs(client)) == (["old", "old"], [])
+    assert (turn(saver, "log"), logs(client)) == (["old", "old", "log"], ["thread"])
     for call in (
         partial(turn, old_saver, "lost"),
         partial(old_saver.prune, ["thread"]),
@@ -125,77 +117,58 @@ def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client
         assert workers[1].result(), "the new worker continues"
 
 
-def test_a_held_format_stays_on_keys(programs, tmp_path):
-    with Cluster.on_free_ports(programs, tmp_path, ["--max-format=7"], count=1) as cluster:
-        cluster.start()
-        with Client(cluster.nodes[0].url, timeout=50) as client:
-            saver = RaftdSaver(client)
-            assert [turn(saver, "a"), turn(saver, "b"), logs(client)] == [["a"], ["a", "b"], []]
-            with pytest.raises(RaftdError, match="disk format 8"):
-                saver.migrate()
-            saver.delete_thread("thread")
-            assert not list(client.list())
-
-
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_cluster_that_holds_format_8_starts_on_keys(count, programs, tmp_path):
-    def take_turn(package, line, thread="thread"):
-        with package.Client(cluster.nodes[-1].url, timeout=50) as client:
-            return turn(package.langgraph.RaftdSaver(client), line, on(thread))
-
-    with Cluster.on_free_ports(programs, tmp_path, count=count) as cluster:
-        cluster.nodes[0].arguments.append("--max-format=8")
-        cluster.start()
-        with Client(cluster.nodes[-1].url, timeout=50) as client:
-            client.session("langgraph/notes").write(append=["no thread"])
-            take_turn(raftd, "a")
-            take_turn(released("0.6"), "b")
-            assert (take_turn(released("0.7"), "c"), logs(client)) == ([*"abc"], ["notes"])
-            assert (RaftdSaver(client).migrate(), take_turn(raftd, "d")) == (1, [*"abcd"])
-
-        # Release 0.7 starts on logs, after this saver has chosen keys.
-        with Client(cluster.nodes[-1].url, timeout=50) as client:
-            erase(client)
-            assert (saver := RaftdSaver(client)).get_tuple(on()) is None
-            take_turn(released("0.7"), "a")
-            assert (turn(saver, "b"), take_turn(raftd, "c", "second")) == ([*"ab"], ["c"])
-            client.delete_prefix("langgraph/")
-            assert (take_turn(raftd, "d"), logs(client)) == ([*"abd"], ["second", "thread"])
-
-
-def test_tokens_keep_working_and_are_told_which_rule_they_lack(closed):
-    def connect(name, *rules):
+def test_a_cluster_with_tokens_gets_logs_and_a_token_for_keys_still_reads_and_deletes(closed):
+    def connect(package, name, *rules):
         token = closed.token("create", name, "--write=kv/langgraph/*", *rules)
-        return Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
+        return package.Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
 
-    with connect("old") as old, connect("new", "--write=sessions/langgraph/*") as new:
-        turn(RaftdSaver(new), "a")
-        assert (turn(RaftdSaver(old), "b"), logs(new)) == (["a", "b"], [])
-        with pytest.raises(RaftdError, match=r"the token needs --write 'sessions/langgraph/\*'"):
-            RaftdSaver(old).migrate()
-        assert RaftdSaver(new).migrate() == 1
-        with pytest.raises(Forbidden, match=r"--write 'sessions/langgraph/\*'"):
-            turn(RaftdSaver(old), "c")
-        turn(RaftdSaver(old), "d", on("other"))
-        assert (turn(RaftdSaver(new), "e", on("other")), logs(new)) == (["d", "e"], ["thread"])
-        RaftdSaver(old).delete_thread("other")
+    rule = "--write=sessions/langgraph/*"
+    with (
+        connect(released("0.11"), "old", rule) as old,
+        connect(raftd, "narrow") as narrow,
+        connect(raftd, "new", rule) as new,
+    ):
+        worker = released("0.11").langgraph.RaftdSaver(old)
+        for thread in ("thread", "other"):
+            turn(worker, "a", on(thread))
+        before = list(new.list("langgraph/"))
+        saver = RaftdSaver(narrow)
+        for write in (
+            lambda: turn(saver, lambda _: pytest.fail("it runs")),
+            lambda: put(saver, config(), "1"),
+            saver.migrate,
+        ):
+            with pytest.raises(Forbidden, match=r"--write 'sessions/langgraph/\*'"):
+                write()
+        assert (len(list(saver.list(None))), list(new.list("langgraph/")), logs(new)) == (6, before, [])
+        turn(RaftdSaver(new), "b")
+        turn(RaftdSaver(new), "b", on("new"))
+        assert (turn(worker, "c"), logs(new)) == ([*"abc"], ["new", "thread"])
+        saver.prune(["other"])
+        saver.delete_thread("other")
+        assert RaftdSaver(new).get_tuple(on("other")) is None
+        erase(new)
 
 
 @pytest.mark.parametrize("missing", ["kv", "sessions", "heaps"])
 @pytest.mark.parametrize("may_read", [False, True])
 def test_forbidden_names_only_the_missing_rule(missing, may_read, closed, random):
-    def connect(name, *rules):
+    def connect(name, *rules, package=raftd):
         token = closed.token("create", f"{thread}-{name}", *rules)
-        return Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
+        return package.Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
 
     thread = f"{missing}-{may_read:d}"
     rules = [f"--write={kind}/langgraph/*" for kind in ("kv", "sessions", "heaps") if kind != missing]
     rules += [f"--read={missing}/langgraph/*"] if may_read else []
     calls = [] if may_read else [lambda saver: saver.get_tuple(on(thread)), lambda saver: list(saver.list(None))]
-    calls += [] if missing == "heaps" else [lambda saver: put(saver, config(thread), "2", run="other")]
-    calls += [lambda saver: saver.copy_thread(thread, "copy"), lambda saver: saver.delete_thread(thread)]
-    with connect("all", "--admin") as admin, connect("tested", *rules) as tested:
-        put(RaftdSaver(admin, layout="keys"), config(thread), "1", random.randbytes(600_000))
+    calls += [] if (missing, may_read) == ("heaps", True) else [lambda saver: saver.copy_thread(thread, "copy")]
+    calls += [lambda saver: put(saver, config(thread), "2", run="other"), lambda saver: saver.delete_thread(thread)]
+    with (
+        connect("all", "--admin") as admin,
+        connect("old", "--admin", package=released("0.11")) as old,
+        connect("tested", *rules) as tested,
+    ):
+        put(on_keys(old), config(thread), "1", random.randbytes(600_000))
         if missing != "heaps":
             RaftdSaver(admin).migrate([thread])
         for call in calls:
@@ -227,8 +200,6 @@ def test_threads_and_items_survive_export_and_import(layout, client, old_saver, 
         graph = chain(saver, *nodes, state=state)
         values = graph.invoke(Command(resume="again"), thread := on(state.__name__))
         assert values["log"][-2:] == ["again", "b"] and ids(saver.list(thread))[-len(history) :] == ids(history)
-        if state is DeltaLog:
-            saver.migrate([state.__name__])
         saver.prune([state.__name__])
         assert graph.get_state(thread).values == values
 
@@ -254,19 +225,19 @@ def test_the_cluster_expires_a_log_that_no_sweeper_reaches(client, monkeypatch):
     assert [entry.key for entry in client.list("langgraph/")] == ["langgraph/layout"]
 
 
-def test_an_export_names_the_thread_whose_heaps_it_omits(client, node, programs, tmp_path, random):
-    put(RaftdSaver(client, layout="keys"), config("large"), "1", random.randbytes(600_000))
+def test_an_export_names_the_thread_whose_heaps_it_omits(client, old_client, node, programs, tmp_path, random):
+    put(on_keys(old_client), config("large"), "1", random.randbytes(600_000))
     export = partial(raftctl, programs, "export", f"--endpoints={node.cluster_address}")
     assert 'LangGraph thread "large"' in export(tmp_path / "keys.jsonl", status=1)
     RaftdSaver(client).migrate()
     assert "LangGraph" not in export(tmp_path / "logs.jsonl")
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
-def test_a_deleted_thread_continues_after_an_undo(layout, client, node, programs, tmp_path):
-    saver = RaftdSaver(client, layout=layout)
+@pytest.mark.parametrize("layout", ["logs", "keys"])
+def test_a_deleted_thread_continues_after_an_undo(layout, client, old_client, node, programs, tmp_path):
+    saver = RaftdSaver(client)
     for line in "ab":
-        turn(saver, line * 600)
+        turn(saver if layout == "logs" else on_keys(old_client), line * 600)
     history = list(saver.list(on()))
     place = [f"--endpoints={node.cluster_address}", "--repo", tmp_path / "repo"]
     raftctl(programs, "backup", *place)

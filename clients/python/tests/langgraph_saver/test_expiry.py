@@ -1,6 +1,7 @@
 """Threads and items that end with time."""
 
 import asyncio
+import gc
 from functools import partial
 from itertools import pairwise
 from threading import Event
@@ -9,16 +10,16 @@ import pytest
 from raftd.langgraph import RaftdSaver, RaftdStore
 
 from .memory import Cut, MemoryClient
-from .threads import config, latest, put
+from .threads import chain, config, latest, on, put
 
 YEAR = 365 * 24 * 60
 NOTES = ("notes",)
 
 
-def test_a_thread_ends_after_its_last_write(clock):
-    saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 2 * YEAR})
-    put(saver, config("idle"), "1", "idle")
-    busy = put(saver, config("busy"), "1")
+def test_a_thread_ends_after_its_last_write(clock, writer_of):
+    saver = RaftdSaver(client := MemoryClient(), ttl=(ttl := {"default_ttl": 2 * YEAR}))
+    put(writer_of(client, ttl=ttl), config("idle"), "1", "idle")
+    busy = put(writer_of(client, ttl=ttl), config("busy"), "1")
     clock.minutes = YEAR
     put(saver, busy, "2", "busy")
     assert (latest(saver, config("idle")), saver.sweep_ttl()) == ("idle", 0)
@@ -28,10 +29,11 @@ def test_a_thread_ends_after_its_last_write(clock):
     assert (asyncio.run(saver.asweep_ttl()), client.entries) == (1, {})
 
 
-def test_a_read_keeps_a_thread_if_asked_and_a_write_without_ttl_for_ever(clock):
+def test_a_read_keeps_a_thread_if_asked_and_a_write_without_ttl_for_ever(clock, writer_of):
     saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 10, "refresh_on_read": True})
-    put(saver, config("read"), "1", "read")
-    put(RaftdSaver(client), put(saver, config("kept"), "1"), "2", "kept")
+    writer = writer_of(client, ttl={"default_ttl": 10})
+    put(writer, config("read"), "1", "read")
+    put(writer_of(client), put(writer, config("kept"), "1"), "2", "kept")
     clock.minutes = 9
     assert [latest(saver, config(name)) for name in ("read", "kept")] == ["read", "kept"]
     clock.minutes = 11
@@ -41,15 +43,16 @@ def test_a_read_keeps_a_thread_if_asked_and_a_write_without_ttl_for_ever(clock):
 
 
 @pytest.mark.parametrize("use", ["write", "read"])
-def test_a_sweep_spares_a_thread_that_is_used_meanwhile(use, clock):
+def test_a_sweep_spares_a_thread_that_is_used_meanwhile(use, clock, writer_of):
     def used(saver, first):
         if use == "write":
             put(saver, first, "2", "new")
         return latest(saver, config())
 
     for calls in range(100):
-        saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 1, "refresh_on_read": use == "read"})
-        first = put(saver, config(), "1", "old")
+        ttl = {"default_ttl": 1, "refresh_on_read": use == "read", "omit_expired": False}
+        saver = RaftdSaver(client := MemoryClient(), ttl=ttl)
+        first = put(writer_of(client, ttl=ttl), config(), "1", "old")
         clock.minutes += 2
         ran = client.interpose(calls, partial(used, saver, first))
         saver.sweep_ttl()
@@ -131,8 +134,9 @@ def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):
 
 
 @pytest.mark.parametrize("kind", [RaftdSaver, RaftdStore])
-def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind, clock, caplog):
-    kept = kind(client := MemoryClient(), ttl={"default_ttl": 1, "sweep_interval_minutes": 0.0001})
+@pytest.mark.parametrize("ttl", [{"default_ttl": 1, "sweep_interval_minutes": 0.0001}, {"default_ttl": 0.0001}])
+def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind, ttl, clock, caplog):
+    kept = kind(client := MemoryClient(), ttl=ttl)
     put(kept, config(), "1") if kind is RaftdSaver else kept.put(NOTES, "a", {})
     is_empty = Event()
 
@@ -144,7 +148,7 @@ def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind
     clock.minutes = 2
     assert is_empty.wait(60) and "deleting expired data failed" in caplog.text
     client._transport.pools.is_closed = True
-    [thread] = kept._sweeper._threads.values()
+    thread = kept._sweeper.thread
     thread.join(60)
     assert not thread.is_alive()
 
@@ -155,8 +159,45 @@ def test_a_ttl_that_is_no_time_is_refused(minutes):
         RaftdStore(MemoryClient()).put(NOTES, "a", {}, ttl=minutes)
 
 
-def test_the_ttl_strategy_keep_latest_is_warned_of(caplog):
+@pytest.mark.parametrize(
+    ("setting", "problem"), [({"strategy": "keep_latest"}, "call prune"), ({"sweep_interval": 1}, "no setting")]
+)
+def test_a_setting_without_an_effect_is_rejected(setting, problem):
     RaftdSaver(MemoryClient(), ttl={"default_ttl": 10, "strategy": "delete"})
-    assert not caplog.text
-    RaftdSaver(MemoryClient(), ttl={"default_ttl": 10, "strategy": "keep_latest"})
-    assert "deleted with all its checkpoints" in caplog.text
+    with pytest.raises(ValueError, match=problem):
+        RaftdSaver(MemoryClient(), ttl={"default_ttl": 10, **setting})
+
+
+@pytest.mark.parametrize("is_read", [False, True])
+def test_an_expired_thread_is_omitted_and_begins_anew_before_any_sweep(is_read, clock, writer_of):
+    ttl = {"default_ttl": 10, "refresh_on_read": True}
+    saver = RaftdSaver(client := MemoryClient(), ttl=ttl)
+    chain(writer_of(client, ttl=ttl), chain(None, "old")).invoke({"log": []}, on())
+    assert saver.get_tuple(on())
+    clock.minutes = 11
+    before = dict(client.entries)
+    if is_read:
+        saver.copy_thread("thread", "copy")
+        assert [saver.get_tuple(on()), *saver.list(on()), *saver.list(None)] == [None]
+        assert RaftdSaver(client).get(on()) and RaftdSaver(client, ttl={"default_ttl": 10, "omit_expired": False}).get(
+            on()
+        )
+        assert client.entries == before
+        assert chain(saver, "new").invoke({"log": []}, on())["log"] == ["new"]
+    else:
+        put(saver, config(), "1")
+    assert len(list(RaftdSaver(client).list(None))) == (3 if is_read else 1)
+
+
+def test_the_savers_of_a_client_share_a_sweeper_that_ends_with_it():
+    client = MemoryClient()
+    savers = [RaftdSaver(client, ttl={"default_ttl": YEAR}) for _ in range(3)]
+    assert not any(saver.get(on()) for saver in savers)
+    [thread] = filter(None, [saver._sweeper.thread for saver in savers])
+    del savers
+    gc.collect()
+    assert thread.is_alive()
+    del client
+    gc.collect()
+    thread.join(60)
+    assert not thread.is_alive()

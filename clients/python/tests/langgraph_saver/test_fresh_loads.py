@@ -3,27 +3,18 @@
 from functools import partial
 from pathlib import Path
 from random import Random
-from typing import Literal
 
-import pytest
 from fresh_loads import Chat, check_loads, distant_cluster
 from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import empty_checkpoint
 from raftd.langgraph import RaftdSaver
 from testbed.programs import Programs
 
-Layout = Literal["auto", "keys"]
-
-
-@pytest.fixture
-def no_value_cache() -> None:
-    """Overrides the fixture that turns the cache off."""
-
 
 class Thread(Chat):
-    def __init__(self, layout: Layout, url: str, name: str):
+    def __init__(self, url: str, name: str):
         super().__init__(url, name)
-        self._create = partial(RaftdSaver, self.client, layout=layout, exclusive=True)
+        self._create = partial(RaftdSaver, self.client)
         self._saver = self._create()
         self._config: RunnableConfig = {"configurable": {"thread_id": name, "checkpoint_ns": ""}}
 
@@ -41,7 +32,6 @@ class Thread(Chat):
         return list(checkpoint["channel_values"]["texts"]) if checkpoint else []
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
-def test_a_layout(layout: Layout, programs: Programs, tmp_path: Path, random: Random) -> None:
+def test_a_thread(programs: Programs, tmp_path: Path, random: Random) -> None:
     with distant_cluster(programs, tmp_path) as urls:
-        check_loads(partial(Thread, layout), urls, random)
+        check_loads(Thread, urls, random)

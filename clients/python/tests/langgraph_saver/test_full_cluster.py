@@ -1,4 +1,4 @@
-"""Reads and deletions work on a node that has reached its size limits."""
+"""Reads and deletions of threads on keys, and of items, work on a node that has reached its size limits."""
 
 import asyncio
 from itertools import count
@@ -8,6 +8,7 @@ from raftd import AsyncClient, Client, RaftdError
 from raftd.langgraph import RaftdSaver, RaftdStore
 from testbed.cluster import Cluster
 
+from .releases import on_keys, released
 from .threads import chain, config, ids, latest, on, put
 
 NOTES = ("notes",)
@@ -24,9 +25,10 @@ def fill(client, names):
 
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
 def test_every_read_and_deletion_works_and_graphs_continue(kind, programs, tmp_path, clock, random, caplog):
-    async def scenario(client, tested):
+    async def scenario(client, tested, old):
         ttl = {"default_ttl": 10, "refresh_on_read": True}
-        saver = RaftdSaver(tested, ttl=ttl, exclusive=True, part_size=100_000)
+        saver = RaftdSaver(tested, ttl=ttl)
+        writer = on_keys(old, ttl=ttl, part_size=100_000)
         store = RaftdStore(tested, ttl=ttl)
         names = count()
 
@@ -37,8 +39,8 @@ def test_every_read_and_deletion_works_and_graphs_continue(kind, programs, tmp_p
             return await getattr(target, "a" + method)(*arguments)
 
         for thread in ("pruned", "deleted", "undone", "expired"):
-            first = put(saver, config(thread), "1", random.randbytes(250_000), run="first")
-            put(saver, first, "2", thread, run=thread)
+            first = put(writer, config(thread), "1", random.randbytes(250_000), run="first")
+            put(writer, first, "2", thread, run=thread)
         with pytest.raises(RaftdError, match="max-contents-size"):
             client.heap("filler").write(random.randbytes(100_000))
         for key in "ab":
@@ -69,5 +71,5 @@ def test_every_read_and_deletion_works_and_graphs_continue(kind, programs, tmp_p
 
     with Cluster.on_free_ports(programs, tmp_path, LIMITS, count=1) as cluster:
         cluster.start()
-        with Client(url := cluster.nodes[0].url, timeout=50) as client:
-            asyncio.run(scenario(client, kind(url, timeout=50)))
+        with Client(url := cluster.nodes[0].url, timeout=50) as client, released("0.11").Client(url, timeout=50) as old:
+            asyncio.run(scenario(client, kind(url, timeout=50), old))

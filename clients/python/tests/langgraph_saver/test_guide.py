@@ -4,8 +4,6 @@ import pytest
 from guide import CLIENT, check_pieces, output, pointed_at, programs
 from raftd import Client
 
-LAYOUT = "auto"
-
 
 @pytest.mark.ci
 def test_the_second_run_answers_the_first_and_the_pieces_go_on(urls, capsys):

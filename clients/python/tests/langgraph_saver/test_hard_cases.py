@@ -14,8 +14,6 @@ from raftd.langgraph import RaftdSaver
 
 from .threads import DeltaLog, ask, chain, chat, config, ids, latest, needs_deltas, on, put, versioned
 
-LAYOUT = "auto"
-
 
 @dataclass
 class Note:

@@ -9,13 +9,13 @@ from servers import Response, forward, serving
 
 from .commands import raftctl
 from .memory import MemoryClient
+from .releases import on_keys
 from .threads import chain, config, ids, latest, on, put
 
 
-@pytest.mark.parametrize("layout", ["auto", "keys"])
-def test_a_repeated_put_hides_no_newer_checkpoint(layout):
+def test_a_repeated_put_hides_no_newer_checkpoint():
     client = MemoryClient()
-    saver = RaftdSaver(client, layout=layout)
+    saver = RaftdSaver(client)
     for line in "ab":
         chain(saver, line * 600).invoke({"log": []}, on())
     history = list(saver.list(on()))
@@ -23,13 +23,13 @@ def test_a_repeated_put_hides_no_newer_checkpoint(layout):
     for each in copies:
         saver.put(*each)
     assert list(saver.list(on())) == history
-    RaftdSaver(client, layout=layout).delete_thread("thread")
+    RaftdSaver(client).delete_thread("thread")
     saver.put(*copies[0])
     assert ids(saver.list(on())) == ids(history[-1:])
 
 
 def test_a_changed_checkpoint_hides_no_newer_one_in_a_log():
-    saver = RaftdSaver(MemoryClient(), layout="auto")
+    saver = RaftdSaver(MemoryClient())
     put(saver, first := put(saver, config(), "1", "a" * 600), "2", "b" * 600)
     put(saver, config(), "1", "redacted")
     assert (latest(saver, first), latest(saver, config())) == ("redacted", "b" * 600)
@@ -39,14 +39,14 @@ def test_a_changed_checkpoint_hides_no_newer_one_in_a_log():
 def test_an_imported_log_is_found_before_a_migration(first_call, node, closed, programs, tmp_path):
     thread = token_hex(4)
     with Client(node.url, timeout=50) as first:
-        chain(RaftdSaver(first, layout="auto"), "a").invoke({"log": []}, on(thread))
+        chain(RaftdSaver(first), "a").invoke({"log": []}, on(thread))
     export = ["--prefix", f"langgraph/{thread}", f"--endpoints={node.cluster_address}"]
     raftctl(programs, "export", file := tmp_path / "thread.jsonl", *export)
     (token := tmp_path / "token").write_text(closed.token("create", thread, "--admin"))
     raftctl(programs, "import", file, f"--endpoints={closed.urls[0]}", "--ca", closed.authority, "--token-file", token)
     with Client(*closed.urls, token=token.read_text().strip(), authority=closed.authority, timeout=50) as client:
         client.delete_prefix("langgraph/")
-        saver = RaftdSaver(client, layout="auto")
+        saver = RaftdSaver(client)
         if first_call == "copy":
             saver.copy_thread(thread, thread := f"{thread}-copy")
         elif first_call == "delete":
@@ -59,12 +59,12 @@ def test_an_imported_log_is_found_before_a_migration(first_call, node, closed, p
 
 
 @pytest.mark.parametrize("status", [403, 404])
-def test_a_proxy_may_offer_only_keys(status, node):
+def test_a_proxy_that_offers_only_keys_serves_the_threads_on_keys(status, node, old_client):
     def respond(request):
         return Response(status) if request.path.startswith("/v1/sessions") else forward(request, node.url)
 
     with serving(respond) as url, Client(url, timeout=50) as client:
         client.delete_prefix("langgraph/")
-        saver = RaftdSaver(client, layout="keys")
-        assert chain(saver, "a").invoke({"log": []}, on())["log"] == ["a"]
-        assert len(list(saver.list(None))) == 3
+        chain(on_keys(old_client), "a").invoke({"log": []}, on())
+        saver = RaftdSaver(client)
+        assert chain(saver, "a").get_state(on()).values["log"] == ["a"] and len(list(saver.list(None))) == 3

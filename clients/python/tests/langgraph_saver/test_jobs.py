@@ -6,10 +6,10 @@ from raftd.langgraph import RaftdSaver
 
 from . import test_deployments
 from .commands import raftctl
+from .releases import on_keys
 from .test_deployments import turn
 from .threads import config, ids, on, put
 
-LAYOUT = "auto"
 WARNING = "misses the LangGraph threads"
 client = test_deployments.client
 
@@ -68,11 +68,11 @@ def test_the_history_of_a_thread_that_has_continued_is_restored_as_a_copy(client
         ("langgraph/checkpoints/th/", False),
     ],
 )
-def test_a_delete_of_keys_warns_of_the_threads_that_remain(prefix, warns, client, caplog):
-    for layout in ("keys", "auto"):
-        put(saver := RaftdSaver(client, layout=layout), config(), "1")
+def test_a_delete_of_keys_warns_of_the_threads_that_remain(prefix, warns, client, old_client, caplog):
+    for saver in (on_keys(old_client), RaftdSaver(client)):
+        put(saver, config(), "1")
         client.delete_prefix(prefix)
-        assert caplog.text.count(WARNING) == (warns and layout == "auto")
+        assert caplog.text.count(WARNING) == (warns and isinstance(saver, RaftdSaver))
         saver.delete_thread("thread")
     put(saver, config(), "1")
     client.delete_sessions("langgraph/")
@@ -96,8 +96,7 @@ def test_a_token_for_keys_alone_deletes_and_is_warned(closed, caplog):
 
     with connect("worker", "kv/*,sessions/*") as worker, connect("job", "kv/langgraph/*") as job:
         assert job.delete_prefix("langgraph/") == 0 and WARNING not in caplog.text
-        (saver := RaftdSaver(worker)).migrate()
-        put(saver, config(), "1")
+        put(RaftdSaver(worker), config(), "1")
         with connect("narrow", "kv/langgraph/checkpoints/*") as narrow:
             assert narrow.delete_prefix("langgraph/checkpoints/") == 1
         assert job.delete_prefix("langgraph/") and WARNING in caplog.text

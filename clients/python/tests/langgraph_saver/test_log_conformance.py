@@ -13,9 +13,8 @@ from . import test_both_worlds, test_conformance, test_fences, test_killed_leade
 from .in_thread import InThread
 from .threads import ENCRYPTED
 
-LAYOUT = "auto"
 FLAGS = ["--archive-after=0", "--election-timeout-min=1000", "--election-timeout-max=1500"]
-QUICK_WAYS = ("encrypted", "function, exclusive, ttl, parts")
+QUICK_WAYS = ("encrypted", "function, ttl, parts")
 
 client = test_fences.client
 test_fences_of_all_writes = test_fences.test_no_write_of_a_lost_lease_changes_anything

@@ -17,9 +17,9 @@ from raftd.langgraph import RaftdSaver
 from raftd.langgraph._log import deltas, entries, fetched
 
 from .memory import MemoryClient
+from .releases import on_keys
 from .threads import ENCRYPTED, Cipher, chain, chat, config, ids, latest, on, put, versioned
 
-LAYOUT = "auto"
 LOG = "/v1/sessions/langgraph/thread"
 
 
@@ -285,7 +285,7 @@ def test_a_restored_log_is_not_spliced_onto_the_cache():
 
 @pytest.mark.parametrize("deleter", [None, ENCRYPTED], ids=["without the cipher", "with it"])
 def test_runs_are_deleted_from_an_encrypted_thread(deleter, random):
-    saver = RaftdSaver(client := MemoryClient(), serde=ENCRYPTED)
+    saver = RaftdSaver(client := MemoryClient(), serde=ENCRYPTED, exclusive=False)
     shared = b"secret" * 50 + random.randbytes(2000)
     first = put(saver, config(), "1", shared, run="a")
     second = put(saver, first, "2", random.randbytes(50_000), run="a")
@@ -328,7 +328,7 @@ def test_an_opaque_serializer_works_and_is_warned_of_once(caplog):
 def test_all_threads_are_listed_by_time_and_can_be_paged(tiny_segments):
     saver = RaftdSaver(client := MemoryClient())
     long = "é" * 100
-    put(RaftdSaver(client, layout="keys"), put(RaftdSaver(client, layout="keys"), config("old"), "8"), "9")
+    put(on_keys(client), put(on_keys(client), config("old"), "8"), "9")
     for thread, id in zip(["a", long, "a", "b", long, "a"], "615243", strict=True):
         put(saver, config(thread), id, id * 1000)
     saver.copy_thread("b", "c")
@@ -343,7 +343,8 @@ def test_the_cluster_expires_only_what_a_sweeper_would(clock):
     sweeping = RaftdSaver(client, ttl={"default_ttl": 10, "sweep_interval_minutes": 5})
     for saver, ttl in [
         (sweeping, 900),
-        (RaftdSaver(client, ttl={"default_ttl": 10}), None),
+        (RaftdSaver(client, ttl={"default_ttl": 10}), 1200),
+        (RaftdSaver(client, ttl={"default_ttl": 10, "sweep_interval_minutes": None}), None),
         (RaftdSaver(client), None),
     ]:
         put(saver, put(sweeping, config(), "1"), "2")

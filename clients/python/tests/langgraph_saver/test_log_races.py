@@ -16,7 +16,6 @@ from .memory import Cut, DawdlingClient, MemoryClient
 from .test_races import REMOVALS, check, checkpoint, saver_of, thread
 from .threads import chain, config, ids, latest, on, put, versioned
 
-LAYOUT = "auto"
 pytestmark = pytest.mark.usefixtures("no_pauses", "tiny_segments")
 
 test_a_write_and_a_removal = test_races.test_a_write_and_a_removal_at_each_moment
@@ -24,9 +23,14 @@ test_a_reader_and_a_pruner = test_races.test_a_reader_finds_a_checkpoint_though_
 test_a_delta_channel_and_a_pruner = test_races.test_a_delta_channel_never_loses_its_past_in_silence
 
 
+@pytest.fixture
+def writer_of():
+    return RaftdSaver
+
+
 @pytest.mark.parametrize("rounds", [25, pytest.param(1000, marks=pytest.mark.nightly(job="langgraph-logs"))])
 def test_whatever_overtakes_whatever_all_checkpoints_are_whole(rounds, random):
-    test_races.race_at_random(rounds, random)
+    test_races.race_at_random(thread(RaftdSaver), rounds, random)
 
 
 @pytest.mark.parametrize("operation", [*REMOVALS, "copy", "put"])
@@ -42,7 +46,7 @@ def test_a_call_that_was_cut_has_changed_all_or_nothing(operation):
     def contents(client):
         return [[check(saved) for saved in saver_of(client).list(on(name))] for name in ("thread", "copy")]
 
-    entries = thread()
+    entries = thread(RaftdSaver)
     act(saver_of(whole := MemoryClient(entries)))
     for changes in range(100):
         client = MemoryClient(entries)
@@ -60,7 +64,7 @@ def test_a_call_that_was_cut_has_changed_all_or_nothing(operation):
 
 
 def test_a_listing_continues_across_a_rewrite():
-    saver = saver_of(MemoryClient(thread()))
+    saver = saver_of(MemoryClient(thread(RaftdSaver)))
     put(saver, put(saver, config(checkpoint="3"), "4", "x" * 2000), "5", "y" * 2000)
     listing = saver.list(on())
     assert next(listing).checkpoint["id"] == "5"
@@ -70,7 +74,7 @@ def test_a_listing_continues_across_a_rewrite():
 
 def test_a_busy_writer_pauses_for_a_pruner(monkeypatch):
     monkeypatch.setattr("raftd.langgraph._log.committing.PAUSE_SECONDS", 600)
-    client = MemoryClient(thread())
+    client = MemoryClient(thread(RaftdSaver))
     writer = saver_of(client)
     names = map("4{:03}".format, count())
 
@@ -135,7 +139,7 @@ def test_a_cancelled_call_holds_up_no_other(random):
 
 def test_a_rejected_checkpoint_fails_alone(random):
     async def race():
-        saver = RaftdSaver(DawdlingClient(MemoryClient(), random), exclusive=True)
+        saver = RaftdSaver(DawdlingClient(MemoryClient(), random))
         first = await saver.aput(config(), versioned("1"), {}, {})
         calls = [saver.aput_writes(first, [("value", 0)], "a"), saver.aput_writes(first, [("value", 1)], "b")]
         calls += [saver.aput(first, versioned(id), {}, {}) for id in "23"]
@@ -148,7 +152,7 @@ def test_a_rejected_checkpoint_fails_alone(random):
 @pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 def test_a_forked_process_does_not_wait_for_its_parents_write(node, monkeypatch):
     with Client(node.url, timeout=50) as client, ThreadPoolExecutor(1) as pool:
-        saver = RaftdSaver(client)
+        saver = RaftdSaver(client, exclusive=False)
         first = put(saver, config("forked"), "1")
         is_sending = Event()
         may_send = Event()

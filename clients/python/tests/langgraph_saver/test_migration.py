@@ -5,23 +5,19 @@ from contextlib import suppress
 
 import pytest
 from langgraph.types import Command
-from raftd import Conflict, RaftdError
+from raftd import RaftdError
 from raftd.langgraph import RaftdSaver
 
 from . import test_released
 from .memory import Cut, MemoryClient
+from .releases import on_keys, released
 from .test_races import check, checkpoint
 from .threads import ENCRYPTED, HAS_DELTAS, DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
-LAYOUT = "auto"
 pytestmark = pytest.mark.usefixtures("no_pauses")
 
 LOG = "/v1/sessions/langgraph/thread"
 MARKER = "langgraph/checkpoints/thread//0b7040400b704040~"
-
-
-def on_keys(client, **options):
-    return RaftdSaver(client, layout="keys", **options)
 
 
 @pytest.fixture(scope="module")
@@ -70,7 +66,8 @@ def test_threads_of_release_0_3_continue():
         assert values == {"log": ["a", "yes", "b"], "document": test_released.DOCUMENT}
 
 
-def test_a_migration_that_was_cut_can_be_repeated(entries):
+@pytest.mark.parametrize("completion", ["write", "migrate"])
+def test_a_migration_that_was_cut_leaves_a_readable_thread(entries, completion):
     expected = list(on_keys(MemoryClient(entries)).list(on()))
     for changes in range(100):
         client = MemoryClient(entries)
@@ -79,11 +76,11 @@ def test_a_migration_that_was_cut_can_be_repeated(entries):
             RaftdSaver(client, part_size=1500).migrate()
             break
         client.changes_left = None
-        try:
-            assert list(RaftdSaver(client).list(on())) == expected
-        except Conflict as error:
-            assert "migrate()" in str(error)
-        RaftdSaver(client).migrate()
+        assert list(RaftdSaver(client).list(on())) == list(RaftdSaver(client).list(None)) == expected
+        if completion == "write":
+            RaftdSaver(client).put_writes(config(checkpoint="2"), [("own", "w" * 700)], "task")
+        else:
+            RaftdSaver(client).migrate()
         assert list(RaftdSaver(client).list(on())) == expected
         assert not any("attachments" in key or "/values/" in key for key in client.entries)
     assert 5 < changes < 99 and is_migrated(client)
@@ -105,25 +102,18 @@ ACTIONS = {
 }
 
 
-@pytest.mark.parametrize(
-    ("action", "migration_is_slow"),
-    [
-        *((action, False) for action in ACTIONS),
-        *(
-            pytest.param(action, True, marks=[] if action == "write" else pytest.mark.nightly(job="langgraph-logs"))
-            for action in ACTIONS
-        ),
-    ],
-)
-def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, entries):
+@pytest.mark.parametrize("release", ["current", "0.11"])
+@pytest.mark.parametrize("migration_is_slow", [False, True])
+@pytest.mark.parametrize("action", ACTIONS)
+def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, release, entries):
     act, expected = ACTIONS[action]
-    for calls in range(100):
+    for calls in range(200):
         client = MemoryClient(entries)
 
         def other(client=client):
             try:
-                act(on_keys(client))
-            except Conflict as error:
+                act(RaftdSaver(client) if release == "current" else on_keys(client))
+            except released("0.11").Conflict as error:
                 # It has waited in vain, since the migration stands still here.
                 assert migration_is_slow and "migrate()" in str(error)
                 return False
@@ -142,7 +132,7 @@ def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, 
         history = [check(saved) for saved in RaftdSaver(client).list(on())]
         assert ids(history) == expected, calls
         assert action != "write" or ("other", "own", "late") in history[1].pending_writes
-    assert 0 < calls < 99
+    assert 0 < calls < 199
 
 
 def test_a_thread_that_cannot_be_migrated_stays_on_keys_and_is_named(entries):

@@ -8,7 +8,6 @@ from .releases import released
 from .test_deployments import erase
 from .threads import ENCRYPTED, config, latest, on, put
 
-LAYOUT = "auto"
 STEPS = 150
 
 
@@ -31,7 +30,10 @@ def test_each_release_reads_and_continues_what_the_other_wrote(serde, node, rand
     with Client(node.url, timeout=50) as client, package.Client(node.url, timeout=50) as old:
         erase(client)
         RaftdSaver(client).migrate()
-        starts = [lambda: RaftdSaver(client, serde=serde), lambda: package.langgraph.RaftdSaver(old, serde=serde)] * 2
+        starts = [
+            lambda: RaftdSaver(client, serde=serde, exclusive=False),
+            lambda: package.langgraph.RaftdSaver(old, serde=serde),
+        ] * 2
         workers = [start() for start in starts]
         stored = {}
         """The messages of each checkpoint, oldest first. A checkpoint's id is also that of its run."""

@@ -14,11 +14,11 @@ WRITTEN = ["10", "ü", "1", "2", "1f0", "1f"]
 
 
 @pytest.fixture
-def saver():
-    saver = RaftdSaver(MemoryClient(page_size=2))
+def saver(writer_of, tiny_segments):
+    saver = RaftdSaver(client := MemoryClient(page_size=2))
     place = config()
     for id in WRITTEN:
-        place = put(saver, place, id, id, run=id)
+        place = put(writer_of(client), place, id, id, run=id)
         assert latest(saver, config()) == id
     return saver
 
@@ -29,10 +29,9 @@ def test_list_and_before(saver):
     assert ids(saver.list(config(), limit=0)) == []
 
 
-def test_before_may_be_of_another_namespace(saver):
-    put(saver, config(namespace="sub"), "z")
-    put(saver, config(), "m")
-    put(saver, config(namespace="sub"), "a")
+def test_before_may_be_of_another_namespace(saver, writer_of):
+    for namespace, id in [("sub", "z"), ("", "m"), ("sub", "a")]:
+        put(writer_of(saver._runner._client), config(namespace=namespace), id)
     assert ids(saver.list(config(namespace="sub"), before={"configurable": {"checkpoint_id": "m"}})) == ["z"]
     assert ids(saver.list(on(), limit=3)) == ["a", "m", "z"]
 
@@ -46,7 +45,8 @@ def test_a_copy_keeps_the_order(saver):
     saver.copy_thread("thread", "copy")
     assert ids(saver.list(config("copy"))) == WRITTEN[::-1]
     assert latest(saver, config("copy")) == "1f"
-    assert ids(saver.list(None, before=config(checkpoint="1"))) == ["ü", "10"]
+    older = saver.list(None, before=config(checkpoint="1"))
+    assert ids(each for each in older if each.config["configurable"]["thread_id"] == "thread") == ["ü", "10"]
 
 
 def test_without_the_last_run_the_one_before_is_the_newest(saver):

@@ -4,16 +4,16 @@ import asyncio
 from contextlib import suppress
 
 import pytest
-from raftd import AsyncClient, Conflict
+from raftd import AsyncClient, Conflict, RaftdError
 from raftd.langgraph import RaftdSaver, thread_replies
 
 from . import test_deployments
 from .memory import MemoryClient
 from .memory_logs import Log
+from .releases import on_keys
 from .test_deployments import turn
 from .threads import config, ids, on, put
 
-LAYOUT = "auto"
 LOG = "/v1/sessions/langgraph/thread"
 client = test_deployments.client
 
@@ -41,13 +41,23 @@ CALLS = [
 
 
 @pytest.mark.parametrize("kind", OTHER_LOGS)
-def test_a_thread_whose_name_is_taken_stays_on_keys(kind, client, caplog):
+def test_a_thread_on_keys_whose_name_is_taken_continues_as_a_copy(kind, client, old_client):
     OTHER_LOGS[kind](log := client.session("langgraph/thread"))
     before = log.read()
+    turn(on_keys(old_client), "a")
+    keys = list(client.list("langgraph/checkpoints/"))
     saver = RaftdSaver(client)
-    assert [turn(saver, "a"), saver.migrate(), turn(saver, "b")] == [["a"], 0, ["a", "b"]]
-    assert "langgraph/thread is not a LangGraph thread" in caplog.text
-    assert ids(saver.list(None)) == ids(saver.list(on()))
+    for write in (
+        lambda: turn(saver, lambda _: pytest.fail("it runs")),
+        lambda: put(saver, config(), "2"),
+        saver.migrate,
+    ):
+        with pytest.raises(RaftdError, match="langgraph/thread is not a LangGraph thread.*copy_thread"):
+            write()
+    assert list(client.list("langgraph/checkpoints/")) == keys
+    assert len(ids(saver.list(None))) == len(ids(saver.list(on()))) == 3
+    saver.copy_thread("thread", "copy")
+    assert turn(saver, "b", on("copy")) == ["a", "b"]
     saver.delete_thread("thread")
     assert (saver.get_tuple(on()), log.read()) == (None, before)
 
@@ -73,8 +83,7 @@ def test_no_call_changes_another_log(kind, was_thread, client, random, clock):
                 assert "is not a LangGraph thread" in str(error)
             assert log.read() == before
         saver.delete_thread("thread")
-        put(saver, config(), "3")
-        assert (ids(saver.list(on())), log.read()) == (["3"], before)
+        assert (ids(saver.list(on())), log.read()) == ([], before)
 
 
 @pytest.mark.parametrize("call", CALLS)

@@ -11,11 +11,11 @@ from .threads import config, latest, put
 ODD_NAMES = ["", ".", "..", "/", "a", "a/", "a/b", "a%2Fb", "a|b:c", "ü", "\0", "~", "\ud800"]
 
 
-def test_any_text_names_a_thread_and_a_namespace() -> None:
-    saver = RaftdSaver(MemoryClient())
+def test_any_text_names_a_thread_and_a_namespace(writer_of):
+    saver = RaftdSaver(client := MemoryClient())
     places = list(product(ODD_NAMES, ODD_NAMES))
     for number, place in enumerate(places):
-        put(saver, config(*place), "1", number)
+        put(writer_of(client), config(*place), "1", number)
     for number, (thread, namespace) in enumerate(places):
         assert latest(saver, config(thread, namespace)) == number
         [saved] = saver.list(config(thread, namespace))

@@ -17,9 +17,9 @@ def answer(state: DeltaLog) -> dict[str, Any]:
 
 
 @needs_deltas
-def test_a_delta_channel_can_be_rebuilt() -> None:
-    saver = RaftdSaver(MemoryClient())
-    graph = StateGraph(DeltaLog).add_node("answer", answer).add_edge(START, "answer").compile(checkpointer=saver)
+def test_a_delta_channel_can_be_rebuilt(writer_of, tiny_segments):
+    saver = RaftdSaver(client := MemoryClient())
+    graph = StateGraph(DeltaLog).add_node("answer", answer).add_edge(START, "answer").compile(writer_of(client))
     log: list[str] = []
     counts = set()
     for number in range(10):

@@ -1,4 +1,4 @@
-"""Writers, readers, and those who prune, copy and delete, all at one thread."""
+"""Writers, readers, and those who prune, copy and delete, all at one thread on keys. Writers migrate it."""
 
 import asyncio
 from contextlib import suppress
@@ -8,6 +8,7 @@ from raftd import Conflict, NotFound
 from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient
+from .releases import on_keys
 from .threads import config, ids, needs_deltas, versioned
 
 pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
@@ -29,9 +30,9 @@ def check(saved):
     return saved
 
 
-def thread():
+def thread(writer_of=on_keys):
     """1 and 2 share one value, 3 has another."""
-    saver, place = saver_of(client := MemoryClient()), config()
+    saver, place = writer_of(client := MemoryClient(), part_size=600), config()
     for id, shared in ("1a", "2a", "3b"):
         place = saver.put(place, checkpoint(id, shared), {"run_id": id}, {})
         saver.put_writes(place, [("own", "w" * 700)], "task")
@@ -39,7 +40,12 @@ def thread():
 
 
 def saver_of(client):
-    return RaftdSaver(client, part_size=600)
+    return RaftdSaver(client, part_size=600, exclusive=False)
+
+
+@pytest.fixture
+def writer_of():
+    return on_keys
 
 
 async def step(saver):
@@ -78,10 +84,10 @@ async def copy(saver):
 
 
 def test_whatever_overtakes_whatever_all_checkpoints_are_whole(random):
-    race_at_random(200, random)
+    race_at_random(thread(), 50, random)
 
 
-def race_at_random(rounds, random):
+def race_at_random(entries, rounds, random):
     async def act(action, client):
         for _ in range(random.randrange(100)):
             await asyncio.sleep(0)
@@ -92,7 +98,6 @@ def race_at_random(rounds, random):
     async def race(actions, client):
         return await asyncio.gather(*(act(action, client) for action in actions))
 
-    entries = thread()
     for _ in range(rounds):
         actions = random.sample([step, branch, read, prune, prune, delete_run, delete, copy], random.randint(2, 4))
         saver = saver_of(client := MemoryClient(entries, page_size=3))
@@ -130,36 +135,25 @@ REMOVALS = {
 
 @pytest.mark.parametrize("removal", REMOVALS)
 @pytest.mark.parametrize(("parent", "shared"), ["1a", "3b"])
-def test_a_write_and_a_removal_at_each_moment(parent, shared, removal):
+def test_a_write_and_a_removal_at_each_moment(parent, shared, removal, writer_of):
     def write(saver):
         saver.put_writes(config(checkpoint="4"), [("own", "early")], "task")
         saver.put(config(checkpoint=parent), checkpoint("4", shared), {}, {})
 
     remove = REMOVALS[removal]
-    for saver in [*overtaken(thread(), write, remove), *overtaken(thread(), remove, write)]:
+    entries = thread(writer_of)
+    for saver in [*overtaken(entries, write, remove), *overtaken(entries, remove, write)]:
         history = [check(saved) for saved in saver.list(config())]
         assert saver.get_tuple(config()) == (history[0] if history else None)
         if removal != "thread":
             assert (ids(history)[0], history[0].pending_writes) == ("4", [("task", "own", "early")])
 
 
-def test_a_writer_that_outlasts_its_upload_begins_again():
-    def write(saver):
-        saver.put(config(checkpoint="3"), checkpoint("4", "c"), {}, {})
-
-    def prune_much_later(saver):
-        saver._runner._client.expire()
-        saver.prune(["thread"])
-
-    for saver in overtaken(thread(), write, prune_much_later):
-        assert check(saver.get_tuple(config())).checkpoint["id"] == "4"
-
-
 def test_a_deletion_that_cannot_keep_up_with_a_run_says_so_and_leaves_its_past():
     saver, places = saver_of(client := MemoryClient(thread())), [config(checkpoint="3")]
 
     def write():
-        places.append(saver.put(places[-1], versioned(f"4{len(places):04}"), {}, {}))
+        places.append(on_keys(client).put(places[-1], versioned(f"4{len(places):04}"), {}, {}))
         client.interpose(1, write)
 
     client.interpose(0, write)
@@ -168,7 +162,7 @@ def test_a_deletion_that_cannot_keep_up_with_a_run_says_so_and_leaves_its_past()
     assert check(saver.get_tuple(places[0]))
 
 
-def test_a_reader_finds_a_checkpoint_though_the_newest_is_pruned_meanwhile():
+def test_a_reader_finds_a_checkpoint_though_the_newest_is_pruned_meanwhile(writer_of):
     def read(saver):
         assert check(saver.get_tuple(config()))
 
@@ -176,14 +170,15 @@ def test_a_reader_finds_a_checkpoint_though_the_newest_is_pruned_meanwhile():
         saver.put(config(checkpoint="3"), checkpoint("4", "c"), {}, {})
         saver.prune(["thread"])
 
-    assert list(overtaken(thread(), read, go_on))
+    assert list(overtaken(thread(writer_of), read, go_on))
 
 
 def test_a_busy_writer_and_a_busy_pruner_do_not_starve_each_other():
     saver, places = saver_of(client := MemoryClient(thread())), [config(checkpoint="3")]
+    writer = on_keys(client, part_size=600)
 
     def write():
-        places.append(saver.put(places[-1], checkpoint(f"4{len(places):03}", "b"), {}, {}))
+        places.append(writer.put(places[-1], checkpoint(f"4{len(places):03}", "b"), {}, {}))
 
     def prune():
         saver.prune(["thread"])
@@ -202,8 +197,8 @@ def test_a_busy_writer_and_a_busy_pruner_do_not_starve_each_other():
 
 
 @needs_deltas
-def test_a_delta_channel_never_loses_its_past_in_silence():
-    saver = saver_of(client := MemoryClient())
+def test_a_delta_channel_never_loses_its_past_in_silence(writer_of):
+    saver = writer_of(client := MemoryClient(), part_size=600)
     first = saver.put(config(), versioned("1", log=(1, ["seed"])), {}, {})
     delta = versioned("2") | {"channel_versions": {"log": 2}}
     second = saver.put(first, delta, DELTA, {})
@@ -226,9 +221,10 @@ def test_a_delta_channel_never_loses_its_past_in_silence():
 def test_writes_that_came_after_their_checkpoint_was_pruned_go_later():
     saver = saver_of(client := MemoryClient(thread()))
     saver.prune(["thread"])
-    saver.put_writes(config(checkpoint="2"), [("own", 1)], "late")
-    saver.put_writes(config(checkpoint="5"), [("own", 1)], "early")
-    saver.put(config(checkpoint="3"), checkpoint("4", "b"), {}, {})
-    saver.put_writes(config(checkpoint="0"), [("own", 1)], "early-by-a-slow-clock")
+    writer = on_keys(client)
+    writer.put_writes(config(checkpoint="2"), [("own", 1)], "late")
+    writer.put_writes(config(checkpoint="5"), [("own", 1)], "early")
+    writer.put(config(checkpoint="3"), checkpoint("4", "b"), {}, {})
+    writer.put_writes(config(checkpoint="0"), [("own", 1)], "early-by-a-slow-clock")
     saver.prune(["thread"])
     assert [key.split("/")[-1] for key in client.entries if "/writes/" in key] == ["early", "early-by-a-slow-clock"]

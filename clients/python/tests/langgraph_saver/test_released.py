@@ -46,9 +46,7 @@ def test_they_go_on(state, suffix, exclusive):
 
 
 def test_their_client_fails_at_what_is_new():
-    """It reads the first key of a namespace, or that of an id, and raises TypeError at an unknown member."""
+    """It reads the first key of a namespace, and raises TypeError at an unknown member."""
     chain(RaftdSaver(client := MemoryClient(ENTRIES)), "a", ask, "b").invoke(Command(resume="yes"), on("Log"))
-    keys = sorted(key for key in client.entries if key.startswith("langgraph/checkpoints/Log//"))
-    new = [key for key in keys if key not in ENTRIES]
-    assert keys[0] in new and len(new) == 3
-    assert all("needs_raftd_0.4" in json.loads(client.entries[key].value.split(b"\n")[0]) for key in new)
+    [key] = [key for key in client.entries if key.startswith("langgraph/checkpoints/Log//")]
+    assert "needs_raftd_0.4" in json.loads(client.entries[key].value.split(b"\n")[0])

@@ -1,6 +1,5 @@
-"""The requests and bytes of one turn, and the cache of values that saves some."""
+"""The requests and bytes of one turn, and the cache that saves some."""
 
-import pytest
 from raftd import Client
 from raftd.langgraph import RaftdSaver
 from testbed.proxy import HTTPProxy
@@ -9,22 +8,15 @@ from .memory import MemoryClient
 from .threads import chain, config, latest, on, put
 
 
-@pytest.fixture
-def no_value_cache():
-    """Overrides the fixture that turns the cache off."""
-
-
-@pytest.mark.parametrize(("exclusive", "expected_requests"), [(False, 8), (True, 9)])
-def test_a_turn_beside_a_large_value(node, exclusive, expected_requests):
+def test_a_turn_beside_a_large_value(node):
     with HTTPProxy(node.client_port) as traffic, Client(traffic.url, timeout=50) as client:
-        graph = chain(RaftdSaver(client, exclusive=exclusive), "reply")
-        # Concurrent first writes of an exclusive run would race, and one would be retried.
-        thread = on(f"traffic-{exclusive}") | {"max_concurrency": 1}
+        graph = chain(RaftdSaver(client), "reply")
+        thread = on("traffic") | {"max_concurrency": 1}
         graph.invoke({"document": "x" * 100_000}, thread, durability="sync")
         traffic.take()
         assert graph.invoke({"log": ["question"]}, thread, durability="sync")["document"] == "x" * 100_000
         requests, sent, received = traffic.take()
-    assert requests == expected_requests and sent <= 10_000 and received <= 3000
+    assert requests == 7 and sent <= 10_000 and received <= 3000
 
 
 def test_the_cache_hides_no_change():

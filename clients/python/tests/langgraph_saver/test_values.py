@@ -9,6 +9,7 @@ from raftd import Client
 from raftd.langgraph import RaftdSaver, RaftdStore
 
 from .memory import MemoryClient
+from .releases import on_keys
 from .threads import DeltaLog, Log, ask, chain, config, ids, on, versioned
 
 LARGE = "x" * 100_000
@@ -22,25 +23,31 @@ def test_an_unchanged_value_is_neither_written_nor_read_again():
         chain(RaftdSaver(client), *"abc").invoke({"log": []}, on())
     assert client.bytes_written < len(LARGE)
     client.bytes_read = 0
-    assert ids(RaftdSaver(client).list(on(), filter={"source": "update"})) == []
-    assert client.bytes_read < len(LARGE)
-    client.bytes_read = 0
     history = RaftdSaver(client).list(on(), limit=15)
     assert [saved.checkpoint["channel_values"]["document"] for saved in history] == [LARGE] * 15
     assert client.bytes_read < 2 * len(LARGE)
 
 
-def test_pruning_keeps_the_values_in_use_and_no_others():
-    graph = chain(saver := RaftdSaver(client := MemoryClient()), *"abc")
+def test_a_filter_reads_no_value_of_a_thread_on_keys():
+    chain(on_keys(client := MemoryClient()), *"abc").invoke({"document": LARGE}, on())
+    client.bytes_read = 0
+    assert ids(RaftdSaver(client).list(on(), filter={"source": "update"})) == []
+    assert client.bytes_read < len(LARGE)
+
+
+def test_pruning_keeps_the_values_in_use_and_no_others(writer_of):
+    saver = RaftdSaver(client := MemoryClient())
+    graph = chain(writer_of(client), *"abc")
     for letter in "xyz":
         graph.invoke({"document": letter * len(LARGE)}, on())
     saver.prune(["thread"])
     assert graph.get_state(on()).values["document"] == "z" * len(LARGE)
-    assert client.size < 1.1 * len(LARGE)
+    base64 = 4 / 3 if isinstance(graph.checkpointer, RaftdSaver) else 1
+    assert client.size < 1.1 * base64 * len(LARGE)
 
 
 def test_branches_share_no_version_and_no_new_value():
-    saver = RaftdSaver(MemoryClient())
+    saver = RaftdSaver(MemoryClient(), exclusive=False)
     assert saver.get_next_version(None) != saver.get_next_version(None)
     root = saver.put(config(), versioned("root", value=(1, LARGE)), {}, {"value": 1})
     branches = {id: saver.put(root, versioned(id, value=(2, id + LARGE)), {}, {}) for id in "ab"}
@@ -61,7 +68,7 @@ def test_state_writes_and_metadata_may_be_larger_than_a_value(urls, random):
         [saved] = saver.list(config("copy"), filter={"note": large})
         assert (saved.checkpoint, saved.pending_writes) == (checkpoint, [("task", "value", large)])
         saver.delete_thread("copy")
-        assert list(client.list()) == []
+        assert [entry.key for entry in client.list()] == ["langgraph/layout"]
 
 
 def test_nothing_gets_past_the_serializer():

@@ -19,7 +19,6 @@ def test_a_resume_fails_before_any_node_runs(clock, is_expired):
     [question] = graph.invoke({"log": []}, on())["__interrupt__"]
     if is_expired:
         clock.minutes += 2
-        saver.sweep_ttl()
     else:
         saver.delete_thread("thread")
     for answer in ("yes", False, {question.id: "yes"}):
@@ -27,6 +26,7 @@ def test_a_resume_fails_before_any_node_runs(clock, is_expired):
             graph.invoke(Command(resume=answer), on())
         with pytest.raises(NotFound, match="checkpoint to resume"):
             asyncio.run(graph.ainvoke(Command(resume=answer), on()))
+    assert saver.sweep_ttl() == is_expired
     assert (len(calls), client.entries, graph.get_state(on()).next) == (1, {}, ())
     graph.invoke(Command(update={"log": ["new"]}), on())
     assert graph.invoke(Command(resume="yes"), on())["log"][-1] == "yes"
@@ -46,21 +46,20 @@ def test_a_run_does_not_revive_its_thread(exclusive, durability, is_first_run):
     assert not client.entries
 
 
-@pytest.mark.parametrize("layout", ["keys", "auto"])
 @pytest.mark.parametrize("is_resumed", [False, True])
 @pytest.mark.parametrize("is_own_delete", [False, True])
-def test_the_output_of_a_running_node_is_not_stored_after_a_deletion(node, layout, is_resumed, is_own_delete):
-    thread = f"late-{layout}-{is_resumed}-{is_own_delete}"
+def test_the_output_of_a_running_node_is_not_stored_after_a_deletion(node, is_resumed, is_own_delete):
+    thread = f"late-{is_resumed}-{is_own_delete}"
     with Client(node.url) as client:
 
         def delete(_):
             (saver if is_own_delete else RaftdSaver(client)).delete_thread(thread)
             return {"log": ["private"]}
 
-        saver = RaftdSaver(client, layout=layout)
+        saver = RaftdSaver(client)
         if is_resumed:
             chain(saver, delete).invoke({"log": []}, on(thread), interrupt_before="*")
-            saver = RaftdSaver(client, layout=layout)
+            saver = RaftdSaver(client)
         with pytest.raises(Conflict, match="was deleted"):
             chain(saver, delete).invoke(None if is_resumed else {"log": []}, on(thread), durability="sync")
         names = [*client.sessions("langgraph/"), *(entry.key for entry in client.list("langgraph/"))]
@@ -76,7 +75,7 @@ def test_new_threads_and_subgraphs_have_not_vanished(durability, state):
 
 
 def test_a_checkpoint_needs_no_parent_otherwise():
-    saver = RaftdSaver(MemoryClient())
+    saver = RaftdSaver(MemoryClient(), exclusive=False)
     chain(saver, "a").invoke({"log": []}, config(checkpoint="unknown"))
     saved = saver.get_tuple(on())
     saver.put(config("copy", checkpoint="absent"), saved.checkpoint, saved.metadata, {})

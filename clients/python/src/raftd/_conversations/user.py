@@ -1,18 +1,25 @@
 """All that an adapter stores for one user."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 from urllib.parse import quote
 
+from .. import _keys as kv
 from .. import _search as search
 from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
-from .._errors import RaftdError
+from .._errors import Forbidden, RaftdError
+from .._jobs.layout import Layout as QueueLayout
+from .._jobs.layout import position_of
+from .._messages import Call
 from .._operations.files import Files
+from .._operations.steps import answer_to, read_pages
 from .._search import Match, MatchMode
+from .._transactions import Delete, Missing, transaction
 from .conversations import escaped, unescaped
 
 TITLE = "title"
@@ -86,7 +93,7 @@ class UserData:
 
     async def conversations(self, *, limit: int = 50, after: str | None = None) -> ConversationPage:
         """Up to `limit` conversations, most recently changed first. `after` is the `next` of the previous page."""
-        _check_page(limit, after)
+        check_page(limit, after)
         found: list[ConversationInfo] = []
         while True:
             call = sessions.newest(self._layout.logs, limit - len(found), after)
@@ -102,7 +109,7 @@ class UserData:
         on. `after` is the `next` of the previous page. Subagents are omitted. For a search box, pass `match="words"`,
         as in `search_sessions`."""
         check(text=text)
-        _check_page(limit, after)
+        check_page(limit, after)
         found: list[Match] = []
         while True:
             call = search.page(text, self._layout.logs, match, limit - len(found), after)
@@ -121,9 +128,12 @@ class UserData:
         await self._client.session(name).write(set={TITLE: title}, if_exists=True)
 
     async def delete(self) -> None:
-        """Deletes the user's conversations, with their subagents, and the user's state and files. After a failure,
-        some may remain: call it again."""
-        # The logs come first: a run can write state only while its log exists.
+        """Deletes the user's conversations, with their subagents, the questions and jobs that wait for a worker, and
+        the user's state and files. After a failure, some may remain: call it again."""
+        listing = sessions.details(self._layout.logs, "name", True, with_attached=True)
+        logs = self._client._transport.items(listing)
+        await self._client._transport.run(remove_jobs([log async for log in logs if sessions.ATTACHED in log.name]))
+        # The logs come before the rest: a run can write state only while its log exists.
         await self._client.delete_sessions(self._layout.logs)
         if self._layout.files:
             try:
@@ -149,7 +159,26 @@ class UserData:
         return ConversationInfo(session_id, title, info.changed_at)
 
 
-def _check_page(limit: int, after: str | None) -> None:
+def remove_jobs(replies: Iterable[sessions.SessionInfo]) -> Generator[Call[Any], Any, None]:
+    """Deletes the jobs that the logs of these replies name, since their data may contain the question. A running job
+    may be the caller, so it stays; it ends with its reply. So do those of a queue that the token may not write."""
+    queues: dict[str, set[str]] = {}
+    for log in replies:
+        match (log.state or {}).get("job"):
+            case {"queue": str(name), "id": str(id)}:
+                queues.setdefault(name, set()).add(id)
+    for name, ids in queues.items():
+        queue = QueueLayout(name)
+        doomed = {id: [queue.jobs + id, queue.failed + id] for id in ids}
+        with suppress(Forbidden):
+            for prefix in queue.delayed, queue.ready:
+                for key in (yield from read_pages(kv.revisions(prefix, MAX_PAGE), lambda pair: pair[0])):
+                    doomed.get(position_of(key.removeprefix(prefix))[1], []).append(key)
+            for id, keys in doomed.items():
+                yield from answer_to(transaction([Missing(queue.running + id)], [*map(Delete, keys)], []))
+
+
+def check_page(limit: int, after: str | None) -> None:
     check(limit=limit, after=after)
     if not 1 <= limit <= MAX_PAGE:
         raise ValueError(f"limit must be from 1 to {MAX_PAGE}, not {limit}")

@@ -11,5 +11,14 @@ except ImportError as error:
 from ._saver import AsyncRaftdSaver, RaftdSaver
 from ._store.store import RaftdStore
 from ._streaming import stream_reply, thread_replies
+from ._user import PendingInterrupt, UserThreads
 
-__all__ = ["AsyncRaftdSaver", "RaftdSaver", "RaftdStore", "stream_reply", "thread_replies"]
+__all__ = [
+    "AsyncRaftdSaver",
+    "PendingInterrupt",
+    "RaftdSaver",
+    "RaftdStore",
+    "UserThreads",
+    "stream_reply",
+    "thread_replies",
+]

@@ -4,6 +4,7 @@ from inspect import signature
 from itertools import takewhile
 from typing import Any
 
+from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
 
 from .._frameworks import call_stack, module_of, unsupported
@@ -12,12 +13,19 @@ RESUMING = "__pregel_resuming"
 """In a subgraph's config: whether it continues from its checkpoint, and ignores its input."""
 PARENTS = "checkpoint_map"
 """In a subgraph's config: what its checkpoints have as `parents`."""
+CALLING_TASK = "__pregel_task_id"
+"""In the config of a graph that a node has called."""
 NO_TASK = "00000000-0000-0000-0000-000000000000"
 """The task id under which a Command's writes are stored. It is part of the format of existing checkpoints."""
 RUN_ARGUMENTS = {"config", "interrupt_before", "interrupt_after"}
 STATE_METHODS = ("get_state", "update_state")
 
 _listeners: set[object] = set()
+
+
+def is_nested(config: RunnableConfig) -> bool:
+    """Whether it is the config of a running subgraph, and not one that names a subgraph, as for `update_state`."""
+    return CALLING_TASK in config["configurable"] and bool(config["configurable"].get("checkpoint_ns"))
 
 
 def is_read_for_resume() -> bool:

@@ -1,5 +1,7 @@
 """Where threads are stored, below `langgraph/`. ADDRESS is {thread}/{namespace}/{checkpoint}.
 
+A thread on keys, as releases up to 0.11 wrote it:
+
     checkpoints/{thread}/{namespace}/0b704040~   the head: it names the newest checkpoint, and is listed first
     checkpoints/ADDRESS                          a Summary. Its revision is the checkpoint's place in the order
     attachments/ADDRESS/state                    the checkpoint with its small values
@@ -18,7 +20,7 @@ A thread in a log is the session `langgraph/{thread}`, and has only these keys:
     deadlines/{thread}                           when the thread may be swept
     runs/{run}/{thread}//0b704040~               empty: the run made checkpoints in the log
     threads/{thread}/runs/{run}                  empty: the same, for a deletion of the thread
-    layout                                       of no thread: `log` once new threads are logs
+    layout                                       of no thread: `log` makes releases 0.7 to 0.11 create logs too
 
 A part whose {number} is `heap` is an empty marker: all the bytes are in the heap that is named like this key.
 Release 0.3 stored a whole checkpoint in the place of its summary, and beside it only writes, parts and runs.
@@ -124,10 +126,6 @@ def thread_attachments_prefix(thread: str) -> str:
     return _key("attachments", encoded(thread), "")
 
 
-def writes_key(address: Address, task: str) -> str:
-    return _key("attachments", *_segments(address), "writes", encoded(task))
-
-
 def writes_prefix(address: Address) -> str:
     return _key("attachments", *_segments(address), "writes", "")
 
@@ -159,12 +157,8 @@ def heap_of(marker: str) -> str:
     return _shortened(marker)
 
 
-def upload_key(thread: str, upload: str) -> str:
-    return _key("threads", encoded(thread), "uploads", upload)
-
-
 def uploads_prefix(thread: str) -> str:
-    return upload_key(thread, "")
+    return _key("threads", encoded(thread), "uploads", "")
 
 
 def upload_of_part(key: str) -> str:
@@ -195,12 +189,6 @@ def run_key(run: str, address: Address) -> str:
 
 def run_prefix(run: str) -> str:
     return _key("runs", encoded(run), "")
-
-
-def moved_key(key: str, thread: str) -> str:
-    """The key of the same checkpoint, attachment or value in another thread."""
-    _, kind, _, rest = key.split("/", 3)
-    return _key(kind, encoded(thread), rest)
 
 
 def log_name(thread: str) -> str:

@@ -1,253 +1,183 @@
-"""Which layout a thread has, and which a new one gets.
+"""Where a thread is stored.
 
-A thread is on keys or in a log. The write that creates a log also puts the thread's marker, which sorts before all of
-its checkpoint keys. Older clients fail at the marker, and this one's writes to keys depend on its absence.
+Every write goes to the thread's log. Releases up to 0.11 also stored threads in keys. Such a thread is read in place,
+and its first write migrates it. The write that creates a log also puts the thread's marker, which stops older clients
+from writing to the keys.
 """
 
 from __future__ import annotations
 
-import logging
 import time
-import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
-from math import inf
-from typing import NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from .. import Conflict, NotFound
 from .. import _keys as kv
-from .. import _sessions as sessions
-from .._access import Access
-from .._attempts import Wait
-from .._cache import Cache
-from .._messages import Answer, Call, Request
-from .._stages import Stage
 from . import _keys as keys
-from ._capacity import INSUFFICIENT_STORAGE, rule
-from ._log.committing import LOGS
-from ._log.ownership import has_log, is_thread
+from ._keyed import expiry as keys_expiry
+from ._log.appending import Appender
+from ._log.codec import Codec
+from ._log.committing import Expiry, append
+from ._log.ownership import KEYS_ONLY, ForeignLog
+from ._log.rewriting import delete_log
+from ._log.sizes import Sizes
 from ._log.tails import Tail, Tails, read_tail
-from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read_first, repeated
+from ._migration import is_copied, migrate
+from ._steps import Overtaken, Steps, answer_to, read, repeated
 
 T = TypeVar("T")
 
-POLICY_SECONDS = 60.0
-PROBES_BYTES = 4 * 1024 * 1024
-UPGRADE_WAITS = (0.05, 0.15, 0.3)
-"""A new cluster enables its disk format just after its first election."""
-OLD_CLUSTER = "the cluster needs release 0.6 and disk format 8"
-OLD_TOKEN = f"the token needs {rule('sessions')}"
 
-_log = logging.getLogger("raftd.langgraph")
-
-
-class Probe(NamedTuple):
-    """What kept a token from writing logs, if anything, and when."""
-
-    obstacle: str | None = None
-    taken_at: float = -inf
+class Location(NamedTuple):
+    tail: Tail
+    """Of the thread's log, which may not exist."""
+    has_keys: bool
 
     @property
-    def is_current(self) -> bool:
-        return time.monotonic() <= self.taken_at + POLICY_SECONDS
-
-
-class Policy:
-    """Whether new threads are logs, as far as one client can tell. Responses are cached for a minute."""
-
-    def __init__(self, access: Access) -> None:
-        # A token function may refer to the client, which a policy must not keep alive.
-        self._access: Access = weakref.proxy(access)
-        self._is_enabled = False
-        self._enabled_at = -inf
-        self._probes: Cache[Probe] = Cache(PROBES_BYTES)
-        self._has_warned = False
-
-    @property
-    def is_unread(self) -> bool:
-        return self._enabled_at == -inf
-
-    def expects_logs(self) -> Steps[bool]:
-        """False if the cluster has not switched, or the token is known to be unable to use logs."""
-        if time.monotonic() > self._enabled_at + POLICY_SECONDS:
-            self._is_enabled = yield from self._read_enabled()
-            self._enabled_at = time.monotonic()
-        probe = self._last_probe
-        return self._is_enabled and not (probe.obstacle and probe.is_current)
-
-    def obstacle(self) -> Steps[str | None]:
-        """What keeps this client from writing logs with its present token, if anything."""
-        token = self._access.fingerprint
-        probe = self._probes.get(token) or Probe()
-        if not probe.is_current:
-            for pause in (*UPGRADE_WAITS, None):
-                status = yield from _probe()
-                if status != 503 or pause is None:
-                    break
-                yield Wait(pause)
-            if status == INSUFFICIENT_STORAGE:
-                # A full disk must not fail a read. Writes fail in either layout.
-                return None
-            probe = Probe(None if status < 300 else OLD_TOKEN if status == 403 else OLD_CLUSTER, time.monotonic())
-            self._probes.put(token, probe)
-        return probe.obstacle
-
-    def reset(self) -> None:
-        self._enabled_at = -inf
-        self._probes = Cache(PROBES_BYTES)
-
-    def warn(self) -> None:
-        if not self._has_warned:
-            self._has_warned = True
-            _log.warning(
-                "LangGraph checkpoints are stored in keys, which take memory and grow quadratically with a chat. "
-                "Once all workers are upgraded, call saver.migrate() to store them in session logs%s.",
-                f"; {obstacle}" if (obstacle := self._last_probe.obstacle) else "",
-            )
-
-    @property
-    def _last_probe(self) -> Probe:
-        return self._probes.get(self._access.fingerprint) or Probe()
-
-    def _read_enabled(self) -> Steps[bool]:
-        """By the layout key, or because the cluster has no checkpoints and may start on logs."""
-        if not (layout := (yield from read(keys.LAYOUT_KEY))):
-            if not (yield from read_first(keys.checkpoints_prefix())):
-                return (yield from self._starts_on_logs())
-            # The first log may just have been created.
-            layout = yield from read(keys.LAYOUT_KEY)
-        return layout is not None and layout.value == LOGS
-
-    def _starts_on_logs(self) -> Steps[bool]:
-        """Not with tokens, which may lack the rule, nor while the cluster is kept usable for release 0.6."""
-        request = Request("check for authentication", "GET", "/v1/tokens")
-        is_open = yield from answer_to(Call(request, _is_open, accepts=lambda answer: answer.status in (403, 404)))
-        # The probe waits for the members of a new cluster to announce their formats.
-        if not is_open or (yield from self.obstacle()):
-            return False
-        # Threads remain in their logs when the keys are deleted.
-        logs = yield from answer_to(sessions.details(keys.LOGS_PREFIX, "name", True))
-        return any(is_thread(log.state) for log in logs.items) or not (yield from _holds_format_8())
+    def is_on_keys(self) -> bool:
+        """A migration deletes no key while the log is empty. Afterwards, keys are only leftovers."""
+        return self.has_keys and not self.tail.content.end
 
 
 class Layouts:
-    """Runs an operation on the layout that its thread has."""
+    """Runs an operation on the layout that its thread has. An operation may raise Overtaken to be repeated."""
 
-    def __init__(self, policy: Policy, creates_logs: bool):
-        self.policy = policy
-        self.creates_logs = creates_logs
+    def __init__(self, sizes: Sizes, omits_expired: bool):
         self.tails = Tails()
+        self._sizes = sizes
+        self._omits_expired = omits_expired
 
-    def expects_logs(self) -> Steps[bool]:
-        return self.creates_logs and (yield from self.policy.expects_logs())
-
-    def run(
-        self,
-        thread: str,
-        on_keys: Callable[[], Steps[T]],
-        on_log: Callable[[Tail], Steps[T]],
-        *,
-        trusts_cache: bool = False,
-    ) -> Steps[T]:
-        """Either operation may raise Overtaken to be repeated, or Moved if it finds the other layout. With
-        `trusts_cache`, the first attempt may get an outdated tail."""
-        is_first = True
+    def read(self, thread: str, on_keys: Callable[[], Steps[T]], on_log: Callable[[Tail], Steps[T]]) -> Steps[T]:
+        """It changes nothing. An expired thread looks like an absent log."""
 
         def once() -> Steps[T]:
-            nonlocal is_first
-            tail = self.tails.get(thread)
-            # A thread with a marker needs no policy, so looking first saves a new client one request.
-            is_new_client = self.creates_logs and self.policy.is_unread
-            must_look = tail or not is_first or is_new_client or (yield from self.expects_logs())
-            is_trusted = tail and is_first and trusts_cache
-            is_first = False
-            if must_look and not is_trusted:
-                tail = yield from self.resolve(thread)
-            try:
-                return (yield from (on_log(tail) if tail else _unless_moved(thread, on_keys())))
-            except Moved:
-                raise Overtaken from None
+            location = yield from self._locate(thread)
+            if (yield from self._is_expired(location)):
+                return (yield from on_log(Tail.absent(thread)))
+            return (yield from (unless_migrated(thread, on_keys()) if location.is_on_keys else on_log(location.tail)))
 
         return repeated(once, _busy(thread))
 
-    def with_tail(self, thread: str, operation: Callable[[Tail], Steps[T]]) -> Steps[T]:
-        """Like `run` with `trusts_cache`, for a thread that was a log. Raises Moved if it is on keys now."""
-        cached = [self.tails.get(thread)]
+    def write(self, thread: str, codec: Codec, operation: Callable[[Tail], Steps[T]]) -> Steps[T]:
+        """Migrates a thread on keys, and deletes an expired one. The first attempt may get an outdated tail."""
+        cached = [tail] if (tail := self.tails.get(thread)) and not self.has_expired(tail.state) else []
 
         def once() -> Steps[T]:
-            if tail := (cached.pop() if cached else None) or (yield from self.resolve(thread)):
-                return (yield from operation(tail))
-            raise Moved
+            tail = cached.pop() if cached else (yield from self._writable(thread, codec))
+            return (yield from operation(tail))
 
         return repeated(once, _busy(thread))
 
-    def check_on_keys(self, thread: str) -> Steps[None]:
-        """After a read has found nothing in the keys. Raises Moved if the thread is a log, even without a marker."""
-        yield from check_marker(thread)
-        if not (yield from read_first(keys.checkpoints_prefix(thread))) and (yield from has_log(thread)):
-            raise Moved
+    def append(self, tail: Tail, appender: Appender, expiry: Expiry | None, writer: tuple[str, int]) -> Steps[None]:
+        """For an operation of `write`. A write to a log cannot depend on keys, so an older client may just have begun
+        the thread there. The new log, which nobody could read, is then deleted."""
+        written = yield from append(tail, appender, expiry, writer)
+        if not tail.revision and (yield from _read_keys(tail.thread))[0]:
+            yield from delete_log(tail.thread, written.revision, self._sizes.part)
+            raise Overtaken
+        self.tails.put(written)
 
-    def resolve(self, thread: str) -> Steps[Tail | None]:
-        """The log of the thread, which may not exist yet. None if the thread is on keys, or would begin there, as
-        when a foreign log has its name. Raises Overtaken if it has both layouts, as during its migration."""
-        marker = keys.marker_key(thread)
-        page = yield from answer_to(kv.page(keys.checkpoints_prefix(thread), 2))
-        first = [entry.key for entry in page.items]
-        has_keys = any(key != marker for key in first)
-        # The namespace of a subgraph may sort before the marker.
-        is_marked = marker in first or (has_keys and first[-1] < marker and bool((yield from read(marker))))
-        tail = None
-        may_be_log = is_marked or ((yield from self.expects_logs()) and not (yield from self.policy.obstacle()))
-        if may_be_log or (not has_keys and (yield from has_log(thread))):
-            tail = yield from read_tail(thread, self.tails.get(thread))
-        if tail and has_keys and (is_marked or tail.revision):
-            raise Overtaken(_both(thread))
-        if tail is None or has_keys or tail.is_foreign:
+    def remove(
+        self, thread: str, codec: Codec, on_keys: Callable[[], Steps[None]], on_log: Callable[[Tail], Steps[None]]
+    ) -> Steps[None]:
+        """Deletes checkpoints in place, which also works in a full cluster."""
+
+        def once() -> Steps[None]:
+            location = yield from self._locate(thread)
+            if location.is_on_keys:
+                yield from unless_migrated(thread, on_keys())
+                # A migration in progress may have read what is deleted now, so it must begin again.
+                if log := (yield from _empty_log(thread)):
+                    yield from delete_log(thread, log.revision, self._sizes.part)
+            else:
+                if location.has_keys:
+                    yield from migrate(thread, codec, self._sizes)
+                yield from on_log(location.tail)
+
+        yield from repeated(once, _busy(thread))
+        self.tails.drop(thread)
+
+    def is_live_on_keys(self, thread: str) -> Steps[bool]:
+        location = yield from repeated(lambda: self._locate(thread), _busy(thread))
+        return location.is_on_keys and not (yield from self._is_expired(location))
+
+    def has_expired(self, state: Mapping[str, Any]) -> bool:
+        """Whether this saver omits the log with this state."""
+        return self._omits_expired and "expires" in state and state["expires"] <= time.time()
+
+    def _locate(self, thread: str) -> Steps[Location]:
+        """Raises Overtaken if both the log and the keys have checkpoints of their own."""
+        has_keys, is_marked = yield from _read_keys(thread)
+        try:
+            tail = replace((yield from read_tail(thread, self.tails.get(thread))), is_marked=is_marked)
+        except KEYS_ONLY:
+            if is_marked or not has_keys:
+                raise
+            tail = Tail.absent(thread)
+        if has_keys or tail.is_foreign:
             self.tails.drop(thread)
-            # The marker of a deleted log still rejects writes to keys.
-            return tail if is_marked else None
-        self.tails.put(tail := replace(tail, is_marked=is_marked))
-        return tail
+        else:
+            self.tails.put(tail)
+        if has_keys and tail.content.end and not is_copied(tail, (yield from read(keys.writer_key(thread)))):
+            raise Overtaken(_both(thread))
+        return Location(tail, has_keys)
+
+    def _writable(self, thread: str, codec: Codec) -> Steps[Tail]:
+        location = yield from self._locate(thread)
+        if location.tail.is_foreign:
+            raise ForeignLog.of(thread)
+        if location.is_on_keys and (yield from self._is_expired(location)):
+            yield from keys_expiry.delete_if_expired(thread, self._sizes.part, time.time())
+            raise Overtaken
+        if location.has_keys:
+            try:
+                yield from migrate(thread, codec, self._sizes)
+            except Conflict:
+                # Once the log has the thread, this write need not wait for others who delete the keys too.
+                if (yield from self._locate(thread)).is_on_keys:
+                    raise
+            if (location := (yield from self._locate(thread))).is_on_keys:
+                raise Overtaken
+        if self.has_expired(location.tail.state):
+            yield from delete_log(thread, location.tail.revision, self._sizes.part)
+            raise Overtaken
+        return location.tail
+
+    def _is_expired(self, location: Location) -> Steps[bool]:
+        if location.is_on_keys:
+            return self._omits_expired and (yield from keys_expiry.is_expired(location.tail.thread, time.time()))
+        return self.has_expired(location.tail.state)
 
 
-def confirmed(thread: str, steps: Steps[T]) -> Steps[T]:
-    """For steps on keys that would not notice a marker. Raises Moved if there is one afterwards."""
-    result = yield from steps
-    yield from check_marker(thread)
+def unless_migrated(thread: str, steps: Steps[T]) -> Steps[T]:
+    """Runs steps on keys, to which a migrated thread looks deleted. Raises Overtaken if it was migrated meanwhile."""
+    try:
+        result = yield from steps
+    except (Conflict, NotFound):
+        yield from _empty_log(thread)
+        raise
+    yield from _empty_log(thread)
     return result
 
 
-def _unless_moved(thread: str, steps: Steps[T]) -> Steps[T]:
-    """To steps on keys, a migrated thread looks deleted."""
-    try:
-        return (yield from steps)
-    except (Conflict, NotFound):
-        yield from check_marker(thread)
-        raise
+def _empty_log(thread: str) -> Steps[Tail | None]:
+    """The log of a migration that has begun, if any. Raises Overtaken if it has entries."""
+    if not (yield from read(keys.marker_key(thread))):
+        return None
+    if (tail := (yield from read_tail(thread))).content.end:
+        raise Overtaken
+    return tail
 
 
-def _holds_format_8() -> Steps[bool]:
-    """Only `format_hold` covers the other members. A proxy may not offer this route, or serve a page there."""
-
-    def is_held(answer: Answer) -> bool:
-        return b"disk format is held at 8 " in answer.body
-
-    request = Request("check for a held disk format", "GET", "/raft/status")
-    return answer_to(Call(request, is_held, accepts=lambda answer: answer.status < 500))
-
-
-def _is_open(answer: Answer) -> bool:
-    return answer.status == 200 and not answer.json()["closed"]
-
-
-def _probe() -> Steps[int]:
-    """Discards a stage that does not exist. That needs the right and the disk format, and changes nothing."""
-    call = Stage(keys.log_name("probe"), 0).discard()
-
-    def accepts(answer: Answer) -> bool:
-        return answer.status in (403, INSUFFICIENT_STORAGE) or call.accepts(answer)
-
-    return answer_to(Call(call.request, lambda answer: answer.status, accepts=accepts))
+def _read_keys(thread: str) -> Steps[tuple[bool, bool]]:
+    """Whether the thread has checkpoints in keys, and whether it has its marker."""
+    marker = keys.marker_key(thread)
+    page = yield from answer_to(kv.page(keys.checkpoints_prefix(thread), 2))
+    first = [entry.key for entry in page.items]
+    has_keys = any(key != marker for key in first)
+    # The namespace of a subgraph may sort before the marker.
+    return has_keys, marker in first or (has_keys and first[-1] < marker and bool((yield from read(marker))))
 
 
 def _busy(thread: str) -> Conflict:
@@ -256,6 +186,6 @@ def _busy(thread: str) -> Conflict:
 
 def _both(thread: str) -> Conflict:
     return Conflict(
-        f"thread {thread} has checkpoints both in keys and in a session log: an older client has written to it, or its "
-        "migration is not complete. Nothing is lost. Upgrade all workers, then call saver.migrate() to merge them."
+        f"thread {thread} has checkpoints both in keys and in a session log: an older client has written to it or has "
+        "not completed its migration, or one of the two was imported. Nothing is lost: saver.migrate() merges them."
     )

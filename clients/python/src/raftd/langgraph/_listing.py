@@ -14,13 +14,13 @@ from .. import SessionInfo
 from .. import _sessions as sessions
 from . import _keys as keys
 from ._keyed.search import Search as KeysSearch
-from ._layouts import Layouts, confirmed
+from ._layouts import Layouts, unless_migrated
 from ._log.codec import Codec
 from ._log.ownership import KEYS_ONLY
 from ._log.reading import Reader
 from ._log.search import Found, Query, Search, find_cursor
 from ._log.tails import Tail
-from ._steps import Moved, Overtaken, Steps, read, read_first, read_pages
+from ._steps import Overtaken, Steps, at_once, read, read_pages
 
 CLOCK_SKEW_SECONDS = 1.0
 
@@ -54,6 +54,8 @@ class Listing:
         self._bound: tuple[int, str] | None = None
         self._heads: list[tuple[int, str, CheckpointTuple, ThreadListing]] = []
         self._taken: ThreadListing | None = None
+        self._is_live: dict[str, bool] = {}
+        """Of each thread with keys: False if it has expired, or they are the leftovers of a migration."""
 
     def next(self) -> Steps[CheckpointTuple | None]:
         """The next older checkpoint that matches. None at the end."""
@@ -64,7 +66,15 @@ class Listing:
         if self._single:
             found = yield from self._single.next()
             return found[1] if found else None
-        return (yield from self._next_of_logs()) or (yield from self._keys.next())
+        return (yield from self._next_of_logs()) or (yield from self._next_of_keys())
+
+    def _next_of_keys(self) -> Steps[CheckpointTuple | None]:
+        while saved := (yield from self._keys.next()):
+            if (thread := saved.config["configurable"]["thread_id"]) not in self._is_live:
+                self._is_live[thread] = yield from self._layouts.is_live_on_keys(thread)
+            if self._is_live[thread]:
+                break
+        return saved
 
     def _next_of_logs(self) -> Steps[CheckpointTuple | None]:
         if self._unopened is None:
@@ -93,16 +103,13 @@ class Listing:
     def _locate_cursor(self, thread: str) -> Steps[bool]:
         """False if it is on keys, and so after all logs."""
 
-        def on_keys() -> Steps[bool]:
-            return not (yield from confirmed(thread, read_first(keys.checkpoints_prefix(thread))))
-
         def on_log(tail: Tail) -> Steps[bool]:
             if cursor := (yield from find_cursor(Reader(tail, self._codec), self._query.before or "")):
                 self._bound = -cursor.record.time, thread
                 self._keys = self._all_keys
             return True
 
-        return self._layouts.run(thread, on_keys, on_log)
+        return self._layouts.read(thread, lambda: at_once(False), on_log)
 
     def _query_of(self, thread: str) -> Query:
         """Copies of a thread have the same ids, so in other logs the cursor is a time."""
@@ -131,16 +138,14 @@ class ThreadListing:
 
     def _next(self) -> Steps[Found | None]:
         if self._resume:
-            with suppress(Overtaken, Moved):
+            with suppress(Overtaken):
                 return (yield from self._resume())
-        return (yield from self._layouts.run(self.thread, self._next_on_keys, self._first_of_log))
+        return (yield from self._layouts.read(self.thread, self._next_on_keys, self._first_of_log))
 
     def _next_on_keys(self) -> Steps[Found | None]:
-        self._resume = self._next_on_keys
-        if self._on_keys and (saved := (yield from self._on_keys.next())):
-            return 0, saved
-        yield from self._layouts.check_on_keys(self.thread)
-        return None
+        self._resume = lambda: unless_migrated(self.thread, self._next_on_keys())
+        saved = (yield from self._on_keys.next()) if self._on_keys else None
+        return (0, saved) if saved else None
 
     def _first_of_log(self, tail: Tail) -> Steps[Found | None]:
         self._resume = Search(Reader(tail, self._codec), self._query).next
@@ -148,7 +153,7 @@ class ThreadListing:
 
 
 def threads_in_logs() -> Steps[list[tuple[int, str]]]:
-    """With their last change, the oldest first. A cluster that has not switched to logs may have imported some."""
+    """With their last change, the oldest first. Until a saver has created one, a token for keys alone is enough."""
     logs: list[SessionInfo] = []
     with nullcontext() if (yield from read(keys.LAYOUT_KEY)) else suppress(*KEYS_ONLY):
         logs = yield from read_pages(sessions.details(keys.LOGS_PREFIX, "name", True), lambda log: log)

@@ -1,4 +1,4 @@
-"""Moves a thread from keys into its log, and copies between the layouts. Values stay the bytes that they are."""
+"""Moves or copies a thread from keys into a log. Values stay the bytes that they are."""
 
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
@@ -18,14 +18,14 @@ from ._keyed.turns import Turn, in_deletion_turn
 from ._keys import Address
 from ._log.appending import Appender, Draft, Value
 from ._log.codec import Codec, Typed
-from ._log.committing import MARKER, Expiry, append
-from ._log.entries import CHECKPOINT, WRITES, Record
+from ._log.committing import MARKER, Expiry, append, new_writer
+from ._log.entries import CHECKPOINT, WRITES, Record, now
+from ._log.ownership import ForeignLog
 from ._log.reading import Reader
 from ._log.rewriting import delete_log
 from ._log.segments import Segment
 from ._log.sizes import Sizes
-from ._log.tails import read_tail
-from ._log.writing import now
+from ._log.tails import Tail, read_tail
 from ._steps import Change, Overtaken, Steps, apply, read, read_all, read_revisions
 
 
@@ -40,40 +40,56 @@ def threads_on_keys(among: Iterable[str] | None) -> Steps[list[str]]:
 
 
 def migrate(thread: str, codec: Codec, sizes: Sizes) -> Steps[None]:
-    """Creates the log with its marker, which stops writes to the keys. Then it appends what the log lacks, and deletes
-    the keys. If it fails before the append, the thread continues on keys."""
+    """Creates the log with its marker, which stops writes to the keys. Then it appends what the log lacks in one write,
+    and deletes the keys. Wherever it is interrupted, the thread can be read, and its next write completes the rest."""
+    if (yield from read_tail(thread)).is_foreign:
+        raise ForeignLog.of(thread)
     try:
         yield from in_deletion_turn(thread, sizes.part, partial(_migrate, codec, sizes))
     except Exception:
-        with suppress(RaftdError, Overtaken):
-            yield from _delete_if_empty(thread, sizes.part)
+        # Older clients can then continue on the keys.
+        with suppress(RaftdError):
+            yield from delete_if_empty(thread, sizes.part)
         raise
+
+
+def is_copied(tail: Tail, writer: KeyValue | None) -> bool:
+    """Whether the log has received all that the keys have. `writer` is the thread's writer key."""
+    return tail.state.get("migrated") == (writer.revision if writer else 0)
+
+
+def delete_if_empty(thread: str, part_size: int) -> Steps[None]:
     with suppress(Overtaken):
-        yield from _delete_if_empty(thread, sizes.part)
+        tail = yield from read_tail(thread)
+        if not tail.content.end:
+            yield from delete_log(thread, tail.revision, part_size)
 
 
 def _migrate(codec: Codec, sizes: Sizes, turn: Turn) -> Steps[None]:
     thread = turn.thread
     tail = yield from read_tail(thread)
     if not tail.revision:
-        tail = yield from append(tail, Appender(tail.segment, codec, sizes), "", None)
+        tail = yield from append(tail, Appender(tail.segment, codec, sizes), None, tail.writer)
     elif not (yield from read(keys.marker_key(thread))):
         yield from apply(Change([Put(keys.marker_key(thread), MARKER)]))
     writer, deadline = yield from read_marks(thread)
-    appender = Appender(tail.segment, codec, sizes)
-    yield from KeysSource(thread, codec, (yield from Reader(tail, codec).segments())).add_to(appender)
-    if appender.entries:
-        expiry = Expiry(float(deadline.value)) if writer and deadline and holds(deadline, writer) else None
-        yield from append(tail, appender, writer.text if writer else "", expiry)
+    if not is_copied(tail, writer):
+        yield from _copy(tail, writer, deadline, codec, sizes)
     # Older clients ignore the marker in some calls, but each of their writes puts this key.
     unwritten = RevisionIs(writer.key, writer.revision) if writer else Missing(keys.writer_key(thread))
     yield from delete_thread(turn if turn.is_delete_only else replace(turn, conditions=[*turn.conditions, unwritten]))
 
 
-def _delete_if_empty(thread: str, part_size: int) -> Steps[None]:
-    tail = yield from read_tail(thread)
-    if not tail.segment.end:
-        yield from delete_log(thread, tail.revision, part_size)
+def _copy(tail: Tail, writer: KeyValue | None, deadline: KeyValue | None, codec: Codec, sizes: Sizes) -> Steps[None]:
+    """The log takes over the writer, so a run that has read the keys continues. A merge overtakes all runs."""
+    appender = Appender(tail.segment, codec, sizes)
+    yield from KeysSource(tail.thread, codec, (yield from Reader(tail, codec).segments())).add_to(appender)
+    if appender.entries or (writer and not tail.content.end):
+        run, revision = (writer.text, writer.revision) if writer else ("", 0)
+        expiry = Expiry(float(deadline.value)) if writer and deadline and holds(deadline, writer) else None
+        yield from append(
+            tail, appender, expiry, new_writer() if tail.content.end else (run, revision), migrated=revision
+        )
 
 
 class KeysSource:

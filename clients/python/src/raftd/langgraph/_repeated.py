@@ -1,16 +1,12 @@
 """A direct `put` of a checkpoint that is stored already, as in a repeated copy. It must not hide the newer ones."""
 
-from langgraph.checkpoint.base import Checkpoint, CheckpointMetadata
-from langgraph.checkpoint.serde.base import SerializerProtocol
-
 from .._digests import digest
-from ._keyed.reading import Reader as KeysReader
-from ._keys import HEAD, Address, checkpoint_key
+from ._keys import HEAD
 from ._log.appending import Draft
 from ._log.entries import CHECKPOINT
 from ._log.reading import Reader
 from ._log.tails import read_tail
-from ._steps import Overtaken, Steps, read
+from ._steps import Overtaken, Steps
 
 
 def drafts_for(reader: Reader, draft: Draft) -> Steps[list[Draft]]:
@@ -31,16 +27,3 @@ def drafts_for(reader: Reader, draft: Draft) -> Steps[list[Draft]]:
     if (yield from read_tail(reader.tail.thread, reader.tail)).revision != reader.tail.revision:
         raise Overtaken
     return []
-
-
-def is_older_on_keys(
-    serde: SerializerProtocol, address: Address, checkpoint: Checkpoint, metadata: CheckpointMetadata
-) -> Steps[bool]:
-    """Whether it is stored with these contents, and is not the newest."""
-    if not (yield from read(checkpoint_key(address))):
-        return False
-    old = yield from KeysReader(serde).checkpoint(address)
-    newest = yield from KeysReader(serde).checkpoint(address.at(HEAD))
-    if not (old and newest) or newest.checkpoint["id"] == address.checkpoint:
-        return False
-    return digest(old.checkpoint, old.metadata) == digest(checkpoint, metadata)

@@ -40,6 +40,10 @@ class Runner:
             )
 
     @property
+    def client(self) -> Client | AsyncClient:
+        return self._client
+
+    @property
     def cluster(self) -> Cluster:
         return self._client._transport.cluster
 

@@ -1,10 +1,8 @@
 """The checkpointer as LangGraph calls it. Each method carries out steps that another file describes."""
 
-import logging
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, Literal
-from weakref import WeakKeyDictionary
+from typing import TYPE_CHECKING, Any
 
 from langchain_core.runnables import RunnableConfig, ensure_config
 from langgraph.checkpoint.base import (
@@ -18,35 +16,32 @@ from langgraph.checkpoint.base import (
 from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import TTLConfig
 
-from .. import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, RaftdError
+from .. import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, Put, RaftdError
 from .._cluster import Cluster
 from .._operations.fence import Fence
 from ._internals import is_read_for_resume
 from ._keyed.deleting import checkpoints_of_run
-from ._keys import Address
-from ._layouts import Layouts, Policy
+from ._keys import LAYOUT_KEY, LOGS_PREFIX, Address
+from ._layouts import Layouts
 from ._listing import Listing
 from ._log.codec import Codec
-from ._log.ownership import ForeignLog
+from ._log.committing import LOGS
+from ._log.ownership import thread_info
 from ._log.sizes import Sizes
-from ._migration import migrate, threads_on_keys
+from ._migration import delete_if_empty, migrate, threads_on_keys
 from ._replies import GUARD, guarded_settings
 from ._results import has_result, note_checkpoint, note_task
 from ._runner import Runner
-from ._steps import PART_SIZE, Steps
+from ._steps import PART_SIZE, Change, Steps, apply
 from ._sweeper import Sweeper, seconds
 from ._threads import Threads, sweep
+from ._user import UserThreads
 from ._versions import next_version
 
 if TYPE_CHECKING:
     from langgraph.checkpoint.base import DeltaChannelHistory
 
     from ._replies.guard import Guard
-
-_log = logging.getLogger("raftd.langgraph")
-
-_POLICIES: WeakKeyDictionary[Client | AsyncClient, Policy] = WeakKeyDictionary()
-"""Savers share the policy of their client, since a program may create one for each request."""
 
 
 class RaftdSaver(BaseCheckpointSaver[str]):
@@ -60,13 +55,13 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     runs fork the thread instead, and the last write decides which branch continues.
 
     With `ttl`, a thread expires `default_ttl` minutes after its last write or, with `refresh_on_read`, its last read.
-    `sweep_ttl` deletes expired threads, and runs automatically every `sweep_interval_minutes`.
+    Reads then omit it, unless `omit_expired` is False. `sweep_ttl` deletes expired threads. It runs automatically every
+    `sweep_interval_minutes`, by default every `default_ttl` or hour, whichever is shorter, and never with None.
 
     `part_size` is the size of one write in bytes, at most the nodes' `--max-value-size`. A larger value takes several.
     The saver adapts to `--max-append-size` by itself.
 
-    Each thread is a session log, unless the cluster has yet to `migrate`. With `layout="keys"`, new threads are stored
-    in keys, which release 0.6 can read."""
+    Each thread is a session log. One that an earlier release has stored in keys is migrated by its first write."""
 
     def __init__(
         self,
@@ -77,36 +72,33 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         ttl: TTLConfig | None = None,
         serde: SerializerProtocol | None = None,
         part_size: int = PART_SIZE,
-        layout: Literal["auto", "keys"] = "auto",
     ):
         super().__init__(serde=serde)
         if part_size < 1:
             raise ValueError(f"part_size must be more than 0 bytes, not {part_size}")
-        if layout not in ("auto", "keys"):
-            raise ValueError(f'layout must be "auto" or "keys", not {layout!r}: migrate() switches to session logs')
         ttl = ttl or {}
-        if (strategy := ttl.get("strategy", "delete")) != "delete":
-            _log.warning(
-                "the ttl strategy %r is not supported: an expired thread is deleted with all its checkpoints. To keep "
-                "the latest, call prune() instead of setting default_ttl.",
-                strategy,
-            )
+        lifetime = seconds("default_ttl", ttl.get("default_ttl"))
+        sizes = Sizes(part_size)
         self._runner = Runner(client)
         self._lease = lease
-        access = self._runner.cluster.access
+        self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
         self._threads = Threads(
-            access,
-            Layouts(_POLICIES.setdefault(client, Policy(access)), creates_logs=layout == "auto"),
-            Sizes(part_size),
+            self._runner.cluster.access,
+            Layouts(sizes, omits_expired=lifetime is not None and ttl.get("omit_expired", True)),
+            sizes,
             exclusive,
-            lifetime=seconds("default_ttl", ttl.get("default_ttl")),
-            sweep_interval=seconds("sweep_interval_minutes", ttl.get("sweep_interval_minutes")),
+            lifetime,
+            self._sweeper.interval,
             reads_renew=ttl.get("refresh_on_read", False),
         )
-        self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
 
     def get_next_version(self, current: str | None, channel: None = None) -> str:
         return next_version(current)
+
+    def user(self, user_id: str, *, prefix: str = LOGS_PREFIX) -> UserThreads:
+        """Lists and deletes the threads whose id begins with `user_id` and a slash. `prefix` is that of
+        `thread_replies`."""
+        return UserThreads(self._runner, self._threads, self.serde, user_id, prefix)
 
     # Read
 
@@ -243,9 +235,9 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     # Migrate
 
     def migrate(self, thread_ids: Sequence[str] | None = None) -> int:
-        """Makes session logs the layout of new threads, and moves all threads on keys into logs, or only these. Returns
-        how many it has moved. Call it once all workers run release 0.7 and their tokens may write
-        `sessions/langgraph/*`. It can be repeated, and graphs may run meanwhile. It cannot be undone."""
+        """Moves all threads on keys into logs, or only these, without waiting for their next write. Returns how many it
+        has moved. Workers of releases 0.7 to 0.11 then create logs too, and older ones cannot read them. It can be
+        repeated, and graphs may run meanwhile. It cannot be undone."""
         threads = self._runner.run(self._begin_migration(thread_ids))
         failures: dict[str, RaftdError] = {}
         for thread in threads:
@@ -288,13 +280,16 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _begin_migration(self, thread_ids: Sequence[str] | None) -> Steps[Sequence[str]]:
         chosen = None if thread_ids is None else [*_names(thread_ids)]
-        yield from self._threads.enable_logs()
+        # It raises Forbidden before anything is changed, if the token lacks the rule for logs.
+        yield from thread_info(chosen[0] if chosen else "probe")
+        yield from apply(Change([Put(LAYOUT_KEY, LOGS)]))
         return (yield from threads_on_keys(chosen))
 
     def _migrate(self, thread: str, failures: dict[str, RaftdError]) -> Steps[None]:
         """A thread that is busy or incomplete does not hold up the others."""
         try:
             yield from migrate(thread, Codec(self.serde), self._threads.sizes)
+            yield from delete_if_empty(thread, self._threads.sizes.part)
         except (Conflict, NotFound) as error:
             failures[thread] = error
 
@@ -345,15 +340,11 @@ def _names(ids: Sequence[str]) -> Iterator[str]:
     return map(str, ids)
 
 
-def _migrated(threads: Sequence[str], errors: Mapping[str, RaftdError]) -> int:
-    """A thread whose name a foreign log has is no failure: it works on keys, and a retry would change nothing."""
-    failures = {thread: error for thread, error in errors.items() if not isinstance(error, ForeignLog)}
-    for thread in sorted(errors.keys() - failures.keys()):
-        _log.warning("thread %s stays on keys: %s", thread, str(errors[thread]))
+def _migrated(threads: Sequence[str], failures: Mapping[str, RaftdError]) -> int:
     if failures:
         first = next(iter(failures.values()))
         raise RaftdError(
             f"{len(failures)} of {len(threads)} threads were not migrated: {', '.join([*failures][:10])}. "
             f"Fix them and call migrate() again. The first error was: {first}"
         ) from first
-    return len(threads) - len(errors)
+    return len(threads)

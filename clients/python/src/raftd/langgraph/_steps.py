@@ -18,7 +18,6 @@ from .._messages import Call
 from .._operations.steps import answer_to as answer_to
 from .._operations.steps import read_pages as read_pages
 from .._transactions import transaction
-from ._keys import marker_key
 
 T = TypeVar("T")
 Steps = Generator["Call[Any] | Wait | Task", Any, T]
@@ -38,10 +37,6 @@ SLICE_SECONDS = 0.003
 
 class Overtaken(Exception):
     """Somebody has changed what an operation has read. It begins again. An argument is the error if it gives up."""
-
-
-class Moved(Exception):
-    """The thread has another layout than the one that an operation was written for."""
 
 
 class Task(ABC):
@@ -66,6 +61,11 @@ class Pacer:
             self._due = monotonic() + SLICE_SECONDS
 
 
+def at_once(result: T) -> Steps[T]:
+    yield from ()
+    return result
+
+
 def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]:
     """The operation, again while it is overtaken: first at once, then after growing pauses. Raises `failure` after
     ATTEMPTS, which take about five seconds."""
@@ -85,17 +85,6 @@ def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]
 
 def read(key: str) -> Steps[KeyValue | None]:
     return answer_to(kv.get(key))
-
-
-def check_marker(thread: str) -> Steps[None]:
-    """Raises Moved if the thread is in a log."""
-    if (yield from read(marker_key(thread))):
-        raise Moved
-
-
-def read_first(prefix: str) -> Steps[KeyValue | None]:
-    page = yield from answer_to(kv.page(prefix, 1))
-    return page.items[0] if page.items else None
 
 
 def read_all(prefix: str) -> Steps[dict[str, KeyValue]]:
@@ -131,13 +120,9 @@ class Change:
         keys = sum(len(each.key) for each in self.operations) + sum(len(each.key) for each in self.conditions)
         return keys + sum(len(each.value) for each in self.operations if isinstance(each, Put))
 
-    def fits(self, size: int) -> bool:
-        """Whether it is one transaction of `size` bytes, with room for one more condition."""
-        return max(len(self.operations), len(self.conditions)) < LARGEST_TRANSACTION and self.size <= size
 
-
-def attempt(change: Change, otherwise: Sequence[Operation] = (), ttl: float | None = None) -> Steps[TransactionResult]:
-    return answer_to(transaction(change.conditions, change.operations, otherwise, kv.lifetime(ttl, None)))
+def attempt(change: Change) -> Steps[TransactionResult]:
+    return answer_to(transaction(change.conditions, change.operations, ()))
 
 
 def apply(change: Change) -> Steps[int]:

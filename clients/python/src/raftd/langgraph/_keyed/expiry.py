@@ -12,12 +12,6 @@ from .deleting import delete_thread, read_marks
 from .turns import Turn, in_deletion_turn
 
 
-def written(thread: str, expiry: float | None, run: str = "") -> Change:
-    """What goes with each write to a thread: who wrote, and until when it is kept. None: for ever."""
-    expiries = [] if expiry is None else [Put(keys.expiry_key(thread), repr(expiry))]
-    return Change([Put(keys.writer_key(thread), run), *expiries])
-
-
 def renew(thread: str, time: float) -> Steps[None]:
     """Keeps a thread that expires until this time at least."""
     writer, expiry = yield from read_marks(thread)
@@ -33,10 +27,18 @@ def sweep(part_size: int, now: float) -> Steps[int]:
     SystemRandom().shuffle(due)
     count = 0
     for key in due:
-        thread = keys.last_name(key)
         with suppress(Conflict):
-            count += yield from in_deletion_turn(thread, part_size, partial(_delete_if_expired, now))
+            count += yield from delete_if_expired(keys.last_name(key), part_size, now)
     return count
+
+
+def is_expired(thread: str, now: float) -> Steps[bool]:
+    writer, expiry = yield from read_marks(thread)
+    return bool(writer and expiry and holds(expiry, writer) and float(expiry.value) <= now)
+
+
+def delete_if_expired(thread: str, part_size: int, now: float) -> Steps[bool]:
+    return in_deletion_turn(thread, part_size, partial(_delete_if_expired, now))
 
 
 def _delete_if_expired(now: float, turn: Turn) -> Steps[bool]:

@@ -8,11 +8,10 @@ from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import KeyValue, NotFound
-from ..._access import Access
-from ..._cache import Cache
+from ... import _keys as kv
 from .. import _keys as keys
 from .._keys import Address
-from .._steps import Moved, Overtaken, Steps, read, read_all, read_first, read_revisions, repeated, scan
+from .._steps import Overtaken, Steps, answer_to, read, read_all, read_revisions, repeated, scan
 from .._versions import convert_numbers
 from .._writes import Write, pending
 from . import heaps
@@ -44,12 +43,6 @@ class Stored:
         for task in self._tasks:
             writes += map(Write._make, (yield from unpacked(serde, task, self.attachments)))
         return pending(writes)
-
-    @property
-    def attached_heaps(self) -> list[str]:
-        """The heaps of the state and of the writes."""
-        records = [Record.read(entry.value) for entry in (self.state, *self._tasks)]
-        return [key for record in records for key in record.keys(self.summary.address) if keys.is_marker(key)]
 
     @property
     def _tasks(self) -> list[KeyValue]:
@@ -138,32 +131,11 @@ def packed(entry: KeyValue, attachments: Mapping[str, KeyValue]) -> Steps[tuple[
     return record.format, b"".join(attachments[key].value for key in parts)
 
 
-class ValueCache:
-    """The shared value that a saver last wrote or read in each channel. A value's name is unique, and its bytes never
-    change, so they are valid for any summary that has this name."""
-
-    def __init__(self, access: Access) -> None:
-        self._access = access
-        self._cache: Cache[tuple[SharedValue, bytes]] = Cache()
-
-    def get(self, place: Address, channel: str, value: SharedValue) -> bytes | None:
-        cached = self._cache.get(self._key(place, channel))
-        return cached[1] if cached and cached[0] == value else None
-
-    def put(self, place: Address, channel: str, value: SharedValue, content: bytes) -> None:
-        # The serializer passes a bytearray on as it is, and its owner may modify it.
-        self._cache.put(self._key(place, channel), (value, bytes(content)), len(content))
-
-    def _key(self, place: Address, channel: str) -> tuple[bytes, str, str, str]:
-        return self._access.fingerprint, place.thread, place.namespace, channel
-
-
 class Reader:
     """Reads the checkpoints of one call. A value that neighbours share travels once."""
 
-    def __init__(self, serde: SerializerProtocol, cache: ValueCache | None = None):
+    def __init__(self, serde: SerializerProtocol):
         self._serde = serde
-        self._cache = cache
         self._last: dict[str, tuple[SharedValue, bytes]] = {}
         """What was read last of each channel."""
 
@@ -203,15 +175,10 @@ class Reader:
     def _value(self, summary: Summary, channel: str) -> Steps[Any]:
         value = summary.values[channel]
         if channel not in self._last or self._last[channel][0] != value:
-            content = self._cache.get(summary.address, channel, value) if self._cache else None
-            if content is None:
-                parts = []
-                for key in value.keys(summary.address.thread):
-                    parts.append((yield from read_part(key)))
-                content = b"".join(parts)
-            if self._cache:
-                self._cache.put(summary.address, channel, value, content)
-            self._last[channel] = value, content
+            parts = []
+            for key in value.keys(summary.address.thread):
+                parts.append((yield from read_part(key)))
+            self._last[channel] = value, b"".join(parts)
         return self._serde.loads_typed((value.format, self._last[channel][1]))
 
     def _history(self, place: Address, channels: Sequence[str]) -> Steps[dict[str, "DeltaChannelHistory"]]:
@@ -246,9 +213,8 @@ class Reader:
 
 def newest_address(place: Address) -> Steps[Address | None]:
     """A namespace without a head begins with its newest checkpoint: release 0.3 and full clusters leave such."""
-    first = yield from read_first(keys.checkpoints_prefix(place.thread, place.namespace))
-    if first and _is_log_marker(first):
-        raise Moved
+    page = yield from answer_to(kv.page(keys.checkpoints_prefix(place.thread, place.namespace), 2))
+    first = next((entry for entry in page.items if not _is_log_marker(entry)), None)
     address = head_or_summary(first).address if first else None
     if address and not address.checkpoint:
         heads, _ = yield from read_index(keys.checkpoints_prefix(place.thread, place.namespace))

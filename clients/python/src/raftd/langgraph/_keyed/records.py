@@ -42,10 +42,6 @@ class Record:
     def keys(self, address: Address) -> list[str]:
         return [] if self.upload is None else keys.part_keys(address, self.upload, self.part_count)
 
-    def __bytes__(self) -> bytes:
-        parts = {"upload": self.upload, "part_count": self.part_count} if self.upload else {}
-        return _joined({"format": self.format, **parts}, self.content)
-
     @classmethod
     def read(cls, value: bytes) -> "Record":
         line, content = _split(value)
@@ -89,10 +85,6 @@ class Summary:
         metadata = None if line["format"] is None else (line["format"], content)
         return cls(address, line["run"], values, metadata, entry.revision)
 
-    def __bytes__(self) -> bytes:
-        format, content = self.metadata or (None, b"")
-        return _joined({MARK: 1, "run": self.run, "values": self.values, "format": format}, content)
-
     @property
     def order(self) -> tuple[int, str]:
         """Greater for a newer checkpoint. Release 0.3 went by ids, and wrote copies backwards."""
@@ -120,15 +112,11 @@ class Head:
         return cls(Address.of_key(entry.key).at(_split(entry.value)[1].decode()), entry.revision)
 
     def __bytes__(self) -> bytes:
-        return _joined({MARK: 1}, self.address.checkpoint.encode())
+        return json.dumps({MARK: 1}, separators=(",", ":")).encode() + b"\n" + self.address.checkpoint.encode()
 
 
 def head_or_summary(entry: KeyValue) -> Head | Summary:
     return Head.read(entry) if Address.of_key(entry.key).checkpoint == keys.HEAD else Summary.read(entry)
-
-
-def _joined(line: Mapping[str, object], content: bytes) -> bytes:
-    return json.dumps(line, separators=(",", ":")).encode() + b"\n" + content
 
 
 def _split(value: bytes) -> tuple[dict[str, Any], bytes]:

@@ -1,4 +1,4 @@
-"""One program at a time deletes from a thread or copies into it.
+"""One program at a time deletes from a thread on keys, or migrates it.
 
 It puts the thread's turn, and its changes depend on that revision. Nobody waits for a turn: the next one takes it, and
 the first begins again. So a program that dies holds nobody up. Graphs go on writing; only a branch ends the turn.
@@ -46,13 +46,9 @@ class Turn:
         yield from apply_all(waiting, self.part_size, self.conditions)
 
 
-def in_turn(thread: str, part_size: int, operation: Callable[[Turn], Steps[T]]) -> Steps[T]:
-    """The operation, in a new turn whenever it is overtaken. Raises Conflict if that does not end."""
-    return repeated(lambda: _in_regular_turn(thread, part_size, operation), _busy(thread))
-
-
 def in_deletion_turn(thread: str, part_size: int, operation: Callable[[Turn], Steps[T]]) -> Steps[T]:
-    """Like `in_turn`, but falls back to a delete-only turn whenever the cluster is full."""
+    """The operation, in a new turn whenever it is overtaken, and in a delete-only turn whenever the cluster is full.
+    Raises Conflict if that does not end."""
 
     def once() -> Steps[T]:
         try:

@@ -44,13 +44,18 @@ class Expiry:
     """After how many seconds the cluster deletes the log itself. None if only a sweep may."""
 
 
-def append(tail: Tail, appender: Appender, run: str, expiry: Expiry | None) -> Steps[Tail]:
-    """Stores the entries as a write of the thread, with the keys that belong to them. Raises ForeignLog."""
+def new_writer(run: str = "") -> tuple[str, int]:
+    """The `writer` of a write that overtakes all other runs."""
+    return run, randbits(48) + 1
+
+
+def append(tail: Tail, appender: Appender, expiry: Expiry | None, writer: tuple[str, int], **more: int) -> Steps[Tail]:
+    """Stores the entries with the keys that belong to them, and sets `more` in the state. Raises ForeignLog."""
     thread = tail.thread
     if tail.is_foreign:
         raise ForeignLog.of(thread)
     write = expiring(tail, expiry)
-    state: dict[str, Any] = {**write.set, "writer": [run, randbits(48) + 1]}
+    state: dict[str, Any] = {**write.set, **more, "writer": [*writer]}
     puts = [Put(key, b"") for each in sorted(appender.runs) for key in keys.log_run_keys(thread, each)]
     if puts and (len(puts) > LARGEST_TRANSACTION // 2 or Change(puts).size > appender.limit / 4):
         yield from apply_all([Change([put]) for put in puts], appender.sizes.part)

@@ -16,6 +16,7 @@ Each entry but a part has a `check`: the CRC-32 of its other members without `at
 as compact JSON with sorted keys. That of a directory also covers its body.
 """
 
+import time
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -92,6 +93,11 @@ class Extent(NamedTuple):
 
 
 Directory = tuple[Extent, ...]
+
+
+def now() -> int:
+    """The `time` of a record."""
+    return time.time_ns() // 1000
 
 
 def checksum(content: bytes) -> bytes:

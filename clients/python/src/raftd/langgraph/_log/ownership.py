@@ -22,7 +22,7 @@ class ForeignLog(Conflict):
     def of(cls, thread: str) -> "ForeignLog":
         return cls(
             f"the session log {keys.log_name(thread)} is not a LangGraph thread, so the saver does not write to it. "
-            "Move that log to another name, or use another thread_id."
+            "Move that log to another name, or continue under another thread_id: copy_thread() copies the checkpoints."
         )
 
 
@@ -36,12 +36,12 @@ def is_thread(state: Mapping[str, Any] | None, last: Sequence[Any] = ()) -> bool
     return False
 
 
-def has_log(thread: str) -> Steps[bool]:
-    """For a thread without a marker, as after an import. False if this client cannot read logs."""
+def can_read_log(thread: str) -> Steps[bool]:
     try:
-        return (yield from thread_info(thread)) is not None
+        yield from answer_to(sessions.info(keys.log_name(thread)))
     except KEYS_ONLY:
         return False
+    return True
 
 
 def thread_info(thread: str) -> Steps[SessionInfo | None]:

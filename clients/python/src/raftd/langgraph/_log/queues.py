@@ -55,6 +55,8 @@ class Submission(Task):
     draft: Draft
     check: Callable[..., Steps[None]] | None
     send: Send
+    overtakes: bool
+    """Whether it makes the runs that have read earlier fail."""
     may_linger: bool = False
     _done: threading.Event | asyncio.Event = field(init=False)
     _error: Exception | None = field(default=None, init=False)

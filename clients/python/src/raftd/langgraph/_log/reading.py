@@ -71,6 +71,10 @@ class Reader:
                 return Located(segment, record)
         return None
 
+    def is_newest(self, checkpoint: Record) -> Steps[bool]:
+        newest = yield from self.find(checkpoint.namespace, HEAD)
+        return newest is not None and newest.record.id == checkpoint.id
+
     def saved(self, found: Located) -> SavedCheckpoint:
         """The checkpoint without its large values."""
         segment, record = found

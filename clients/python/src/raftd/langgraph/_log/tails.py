@@ -2,9 +2,10 @@
 
 The state of the log has these members:
 
-    writer    the exclusive run that wrote last, or "", and a random number that each write changes
+    writer    the exclusive run that wrote last, or "", and a random number that its writes change
     expires   when the thread may be swept, in seconds since 1970
     pause     a program that keeps losing races asks the others to wait
+    migrated  the revision of the writer key, or 0, at which the log has received all of the thread's keys
     thread    the encoded id, if the name of the log is shortened
 """
 
