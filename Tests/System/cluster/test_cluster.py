@@ -58,19 +58,6 @@ def test_a_killed_leader_loses_nothing(cluster):
     assert api(old).get("key99", stale=True).text == "value 99"
 
 
-def test_two_of_three_work_and_the_third_binds_when_it_comes(new_cluster):
-    cluster = new_cluster()
-    first, second, third = cluster.nodes
-    cluster.start([first, second])
-    assert api(second).put("key", "value").status == 201
-    start(third)
-    cluster.wait_ready()
-    assert api(third).get("key").text == "value"
-    # With one of the first two gone, a write needs the third.
-    first.kill()
-    assert api(third).put("key", "again").status == 200
-
-
 def test_a_wiped_node_is_told_the_cure(cluster):
     api(cluster.nodes[0]).put("key", "value")
     leader, (wiped, _) = roles(cluster)

@@ -32,6 +32,8 @@ def prepare(release, clients, folder):
     if (packages := checkout / "Tests/Testbed/testbed/packages.py").exists():
         # It would reject .venv as soon as a pinned version has changed.
         packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
+    # The release's fixtures repeat flags to override them.
+    shutil.copy(REPOSITORY / "Tests/Testbed/testbed/node.py", checkout / "Tests/Testbed/testbed")
     if clients == "current":
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)

@@ -7,7 +7,6 @@ import pytest
 from testbed.ports import free_ports
 from testbed.support.callers import api
 from testbed.support.commands import output_of, run
-from testbed.support.nodes import start
 from testbed.support.tokens import operator_token, require_tokens
 
 SAVED = {
@@ -83,8 +82,7 @@ def test_a_misspelled_variable_creates_no_store(programs, check, tmp_path):
     assert check(*flags, RAFTD_LOG_LEVL="info").status == 64
 
 
-def test_a_node_with_data_only_warns_of_a_misspelled_variable(node, monkeypatch):
+def test_a_node_with_data_rejects_a_misspelled_variable_too(node):
     node.stop()
-    monkeypatch.setenv("RAFTD_HTTP_CRET", "secret")
-    start(node)
-    assert "did you mean RAFTD_HTTP_CERT?" in node.logged and "secret" not in node.logged
+    status, output = run(*node.arguments, env=os.environ | {"RAFTD_HTTP_CRET": "secret"})
+    assert status == 64 and "did you mean RAFTD_HTTP_CERT?" in output and "secret" not in output

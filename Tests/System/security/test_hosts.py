@@ -17,7 +17,9 @@ def test_every_documented_route_checks_the_host_or_is_exempt(member):
         caller = peer(member) if path.startswith("/raft/") else api(member)
         for method in operations.keys() & {"get", "put", "post", "patch", "delete"}:
             answer = caller.ask(method.upper(), re.sub(r"\{.*?}", "a", path), headers=FOREIGN)
-            assert (answer.status == 421) != bool(re.fullmatch(EXEMPT, path)), (method, path, answer)
+            # MCP requires 403.
+            is_rejected = answer.status in (403, 421) and "host_not_allowed" in answer.text
+            assert is_rejected != bool(re.fullmatch(EXEMPT, path)), (method, path, answer)
             checked.add(path)
     assert {"/v1/kv", "/v1/backup", "/metrics", "/raft/leave"} <= checked
     assert api(member).ask("POST", "/v3/kv/range", json.dumps({"key": "YQ=="}), FOREIGN).status == 421

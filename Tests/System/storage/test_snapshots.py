@@ -95,7 +95,7 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     assert api(survivor).get("key0").status == 503
     for node in others:
         node.kill()
-    wait_unready(survivor, "If it is gone for good, remove")
+    wait_unready(survivor, "gone for good, remove it")
     assert api(survivor).get("key0").status == 503
     survivor.peers = []
     survivor.stop()

@@ -12,6 +12,8 @@ from . import children
 from .client import Access, Answer, Client, NoAnswer, NotSent
 from .ports import LOOPBACK, free_ports
 
+LISTS = {"--peers", "--allowed-hosts", "--allowed-origins", "--advertise-client-urls"}
+
 
 class NodeFailure(Exception):
     """A node ended that should run, or did not do in time what it should."""
@@ -88,11 +90,11 @@ class Node:
         return self.was_started and self.process.poll() is None
 
     def start(self, *more: str) -> None:
-        """`more` are flags for this start. The node is killed when the calling thread ends."""
+        """`more` are flags for this start, and override others. The node is killed when the calling thread ends."""
         if self.peers and "--join" not in more:
             more = ("--peers", ",".join(self.peers), *more)
         self._log_offset = _size(self.log)
-        self._process = children.start([*self.arguments, *more], self.log, self.site.launcher)
+        self._process = children.start(with_overrides([*self.arguments, *more]), self.log, self.site.launcher)
         self.is_expected = True
 
     def send_signal(self, number: signal.Signals) -> None:
@@ -199,6 +201,23 @@ class Node:
     def disk_bytes(self, name: str = "") -> int:
         """The size of the files in its directory, or in one folder of it."""
         return sum(_size(path) for path in (self.directory / name).rglob("*"))
+
+
+def with_overrides(command: list[str]) -> list[str]:
+    """Keeps the last value of each repeated flag, which raftd would reject. Lists accumulate."""
+    options: list[list[str]] = []
+    for word in map(str, command):
+        if word.startswith("--") or not options:
+            options.append([word])
+        else:
+            options[-1].append(word)
+    names = [option[0].partition("=")[0].replace("--data-dir", "--session-db-path") for option in options]
+    kept = [
+        option
+        for place, option in enumerate(options)
+        if names[place] in LISTS or names[place] not in names[place + 1 :]
+    ]
+    return [word for option in kept for word in option]
 
 
 def _size(path: Path) -> int:
