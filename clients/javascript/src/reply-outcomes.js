@@ -24,7 +24,8 @@ export function closeReason(status, reason) {
 export function outcomeOf(info) {
   if (!info?.closed) return { status: info ? "open" : "gone", reason: null };
   const { stopped, reason } = info.closed;
-  if (!stopped) return { status: info.state?.rejected ? "failed" : "complete", reason: info.state?.rejected ?? null };
+  if (!stopped && info.state?.rejected) return { status: "failed", reason: info.state.rejected };
+  if (!stopped) return { status: "complete", reason: info.state?.reason ?? null };
   const [, status, detail] = /^(stopped|superseded|failed)(?:: (.*))?$/s.exec(reason ?? "") ?? [];
   return status
     ? { status: /** @type {ReplyStatus} */ (status), reason: detail || null }

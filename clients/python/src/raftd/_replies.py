@@ -9,7 +9,8 @@
 The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
 `notes`, the id that it `decides` or that it `asks` a pending question, and `rejected` if the conversation did not
 accept the message. `starts` counts the calls of `start` that may rely on the log, if there have been several.
-It is `decided` if it carries out a decision without such an id, and `encrypted` if its pieces are.
+It is `decided` if it carries out a decision without such an id, and `encrypted` if its pieces are. A complete
+reply has a `reason` if its decision has run nothing.
 A reply with a queued job has `job`, with its `queue` and `id`, and the `log_ttl` that applies once it has ended.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
@@ -93,8 +94,12 @@ def outcome_of(log: SessionInfo | None) -> ReplyInfo:
     if log.closed is None:
         return ReplyInfo("open")
     if not log.closed.stopped:
-        rejection = (log.state or {}).get("rejected")
-        return ReplyInfo("failed", rejection) if rejection else ReplyInfo("complete")
+        state = log.state or {}
+        return (
+            ReplyInfo("failed", state["rejected"])
+            if "rejected" in state
+            else ReplyInfo("complete", state.get("reason"))
+        )
     status, _, reason = (log.closed.reason or "").partition(": ")
     if status in INCOMPLETE:
         return ReplyInfo(cast(ReplyStatus, status), reason or None)

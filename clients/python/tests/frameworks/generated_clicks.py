@@ -59,6 +59,8 @@ class Person:
     async def click_outdated(self):
         if self.prunes:
             await self.chat.saver.aprune([self.chat.name])
+        # Without this record, only the job stops a click.
+        await self.may_expire("@approvals")
         for id in self.outdated:
             await self.may_expire(id)
             before = await self.position()

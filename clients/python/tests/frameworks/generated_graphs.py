@@ -81,7 +81,7 @@ class Graph:
         self.random, self.numbers = Random(seed), count(10)
         self.world, self.hidden, self.gated = None, set(), set()
         self.spare_agents = 2
-        self.has_router = self.has_results = False
+        self.has_router = self.has_results = self.may_pause = False
         self.compiled = self.agent(is_root=True) if self.chance(0.35) else self.workflow()
 
     def chance(self, share):
@@ -92,6 +92,7 @@ class Graph:
 
     def tool(self, kind, is_hidden, needs_approval):
         name = self.name("tool")
+        self.may_pause |= kind.startswith("asks")
         inner = self.agent(is_private=True) if kind == "agent" and self.spare_agents > 0 else None
         speaker = Model(graph=self, turns=[(self.name(PRIVATE), [])])
         self.hidden |= {f"{name}again"} | ({name} if is_hidden else set())
@@ -117,6 +118,7 @@ class Graph:
         gate = random.choice([None, None, None, "middleware", "middleware", "before", "after"])
         kinds = ["plain", "plain", "plain", "agent", "model", "asks", "asks twice"]
         rounds = [random.choices(kinds, k=random.choice([1, 1, 2])) for _ in range(random.choice([1, 1, 1, 2]))]
+        self.may_pause |= bool(gate)
         if IS_1_0 and not is_root:
             rounds = [each[:1] for each in rounds]
         if is_root and self.chance(0.25):
@@ -168,7 +170,7 @@ class Graph:
     def workflow(self):
         shape = self.random.choice(["single", "sequence", "parallel", "send", "handoff"])
         builder = StateGraph(MessagesState).add_node("a", self.node())
-        router = Model(graph=self, turns=[("route", [])])
+        router = Model(graph=self, turns=[(f"{PRIVATE} route", [])])
 
         async def hand_off(state):
             await router.ainvoke(state["messages"])
@@ -239,13 +241,12 @@ class GraphChat(Chat):
     async def job(self, client, id, input):
         repeated = {"messages": [("user", input)]} if self.seed % 3 == 0 else None
         app = self.app.copy({"checkpointer": RaftdSaver(client)})
-        lock = client.lease(self.name, ttl=LONG, wait=LONG)
-        async with thread_replies(client, self.name).reply(id, lease_ttl=LONG) as reply, lock as lease:
+        async with thread_replies(client, self.name).reply(id, lease_ttl=LONG) as reply:
             given = repeated if input in QUESTIONS else input.plain
             options = {"show_result": "always"} if self.graph.has_results else {}
-            await stream_reply(
-                reply, app, given, self.config, lease=lease, only_stored=self.graph.has_router, **options
-            )
+            if self.seed % 4 == 0 and not self.graph.has_router:
+                options["only_stored"] = False
+            await stream_reply(reply, app, given, self.config, **options)
 
     async def decide(self):
         state = await self.app.aget_state(self.config)

@@ -1,8 +1,10 @@
-"""Generated graphs in replies, with a fault at each step, or with clicks on earlier replies."""
+"""Generated graphs in replies, with a fault at each step, with clicks on earlier replies, or with questions."""
 
 import pytest
+from generated_decisions import check_decisions
 from generated_replies import check_agents
 
+from .generated_approvals import GraphApplication
 from .generated_clicks import check_clicks
 from .generated_graphs import GraphChat
 
@@ -25,3 +27,13 @@ def test_old_clicks_in_a_few_agents(node):
 @pytest.mark.nightly(job="generated-agents")
 def test_old_clicks_in_many_agents(node, seed):
     check_clicks(node.url, seed, 100)
+
+
+@pytest.mark.ci
+def test_questions_during_the_approvals_of_a_few_agents(node):
+    assert check_decisions(GraphApplication, node.url, 1, 2)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_questions_during_the_approvals_of_many_agents(node, seed):
+    check_decisions(GraphApplication, node.url, seed, 200)

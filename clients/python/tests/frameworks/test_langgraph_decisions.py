@@ -103,8 +103,13 @@ class Shop:
         await self.replies.reply(amount).start(append=[amount])
         return await self.job(amount, **options)
 
+    async def resume(self, id):
+        """Only the job stops a withdrawn click once the thread's record of it has expired."""
+        await self.expire("@approvals")
+        return await self.replies.resume(id)
+
     async def click(self, id, answer=None, **options):
-        reply = await self.replies.resume(id)
+        reply = await self.resume(id)
         return await self.job(reply.id, answer and Command(resume={id: answer}), **options)
 
     async def expire(self, id):
@@ -282,7 +287,7 @@ async def test_an_answer_counts_if_its_id_or_its_name_is_current(node):
         await shop.ask("5")
         id = await shop.ask("7")
         for name, value in ("after-5", "late"), ("after-0", {id: "a"}), ("after-after-0", "b"):
-            await shop.job((await shop.replies.resume(name)).id, Command(resume=value))
+            await shop.job((await shop.resume(name)).id, Command(resume=value))
         assert shop.answers == ["a", "b"]
 
 

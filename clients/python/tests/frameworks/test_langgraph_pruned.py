@@ -32,6 +32,7 @@ async def test_a_pruned_thread_takes_only_the_current_click(node, place, durabil
         await shop.expire("web-5")
         await shop.expire("sms-5000")
         assert await shop.click(old, durability=durability) and not shop.paid
+        assert "outdated" in (await shop.replies.reply(old).read()).reason
         assert re.search("after-web-5 runs nothing: the thread .*without a question", caplog.text)
         await shop.click(new, durability=durability)
 

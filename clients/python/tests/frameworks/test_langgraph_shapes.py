@@ -58,7 +58,7 @@ class Thread:
         await (reply := self.replies.reply(uuid4().hex)).start(append=[question] if question else [])
         self.reply = reply
         if crashes:
-            job = asyncio.create_task(self.job(reply.id, input))
+            job = asyncio.create_task(self.job(reply.id, input, **options))
             await self.has_stalled.wait()
             await crash(job)
         await self.job(reply.id, input, **options)
@@ -114,7 +114,7 @@ async def check_a_stopped_text_is_discarded_with_its_question(thread):
     for id, expected in ("removed", ["Again", "Half"]), ("kept", ["Again", "Half", "Go", "Half", "Again", "Half"]):
         thread.has_stalled.clear()
         await (reply := thread.replies.reply(id)).start(append=["Go"], keep_partial=True)
-        job = asyncio.create_task(thread.job(id, None))
+        job = asyncio.create_task(thread.job(id, None, only_stored=False))
         await thread.has_stalled.wait()
         await until_text(reply, "Half")
         await reply.stop()
@@ -130,7 +130,7 @@ async def check_an_answer_in_another_field(thread):
         return {"answer": (await says("A poem").ainvoke("")).text}
 
     thread.compile(write, state=Plain)
-    assert await thread.ask("Write") == "A poem"
+    assert await thread.ask("Write", only_stored=False) == "A poem"
 
 
 async def check_text_outside_the_messages_stays(thread):
@@ -146,8 +146,8 @@ async def check_text_outside_the_messages_stays(thread):
         (lambda text: {"messages": [AIMessage(f"{text}!")]}, "A poem!", "A poem!"),
         (lambda text: {"messages": [("assistant", f"{text}?")]}, "A poem", "A poem?"),
     ]:
-        assert await thread.ask("Write") == expected
-        assert await thread.ask("Write", only_stored=True) == stored
+        assert await thread.ask("Write", only_stored=False) == expected
+        assert await thread.ask("Write") == stored
     assert await thread.ask("Write", show_result="always") == "A poem?"
 
 
@@ -198,7 +198,7 @@ async def check_a_rerun_restores_another_field_beside_messages(thread):
         return {"answer": (await says("A poem").ainvoke("")).text, "messages": [AIMessage("Done")]}
 
     thread.compile(write, thread.until_noted, thread.stall_once, state=Plain)
-    assert await thread.ask("Write", crashes=True) == "A poem\n\nDone"
+    assert await thread.ask("Write", crashes=True, only_stored=False) == "A poem\n\nDone"
 
 
 async def check_a_failed_node_loses_its_text_but_a_paused_one_does_not(thread):
@@ -211,7 +211,7 @@ async def check_a_failed_node_loses_its_text_but_a_paused_one_does_not(thread):
 
     builder = StateGraph(MessagesState).add_node(write, retry_policy=RetryPolicy(initial_interval=0, jitter=False))
     thread.graph = builder.add_edge(START, "write").compile(thread.saver)
-    assert await thread.ask("Write") == "Good draft"
+    assert await thread.ask("Write", only_stored=False) == "Good draft"
 
 
 async def check_a_graph_without_messages(thread):
@@ -261,6 +261,7 @@ async def check_a_command_applies_once(thread):
     await thread.ask(input=Command(resume=True, update={"messages": ["note"]}), crashes=True)
     late = await thread.replies.resume(first)
     await thread.job(late.id, Command(resume={first: True}))
+    assert "outdated" in (await late.read()).reason
     if (await thread.state()).interrupts[0].id != first:  # Older releases repeat the id.
         await thread.ask(input=Command(resume={first: True}))
     state = await thread.state()
@@ -315,6 +316,13 @@ async def check_start_rejects_what_no_job_could_pass_on(thread):
     assert await thread.replies.current_reply() is None
 
 
+async def check_options_that_cannot_take_effect_are_rejected(thread):
+    thread.compile(thread.stall_once)
+    for options in {"stream_mode": "values"}, {"subgraphs": False}:
+        with pytest.raises(ValueError, match="Omit stream_mode"):
+            await thread.ask("Go", **options)
+
+
 async def check_the_stored_text_of_a_private_model_stays_private(thread):
     async def plan(_):
         models = [says(text).with_config(tags=["nostream"]) for text in ("sell the company", "on")]
@@ -334,7 +342,7 @@ async def check_the_chunks_that_a_node_pushes_are_streamed(thread):
         return {"messages": [await says("Found it").ainvoke("")]}
 
     thread.compile(search, answer)
-    assert await thread.ask("Go") == "Searching\n\nFound it"
+    assert await thread.ask("Go", only_stored=False) == "Searching\n\nFound it"
 
 
 @pytest.mark.parametrize("check", [value for name, value in globals().items() if name.startswith("check_")])

@@ -1,27 +1,25 @@
 """Decides what readers get while a graph runs, and from its state afterwards."""
 
-from collections.abc import Callable, Collection, Container, Hashable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from langchain_core.messages import AIMessage, BaseMessage, ToolMessage
-from langgraph.types import Command
 
 from ..._conversations.output import Activity, Item
-from ..._conversations.run import Run
+from ..._conversations.run import Run, Structured
 from ..._replies import tool_call
-from . import messages
+from . import messages, nodes
 from .events import Event
 
 MAX_REMEMBERED = 1000
 """A run notes digests of its texts, by which a rerun finds those that the state has outside `messages`."""
-MIN_QUOTED = 12
-"""A shorter text, such as a classifier's "no", may be part of an answer by chance."""
 
 
 class Shown(NamedTuple):
     item: Item
     message_id: str | None = None
     model_call: Hashable = None
+    is_inner: bool = False
 
 
 class Answer:
@@ -35,7 +33,7 @@ class Answer:
 
     async def begin(self, state: Any) -> None:
         """Shows what an earlier attempt has stored."""
-        added = self._added(state)
+        added = self._added(_without_called(state, self._graph) if self._only_stored else state)
         values = {**state.values, "messages": added} if isinstance(state.values, Mapping) else state.values
         texts = {messages.digest(each): each for each in _strings([values, [task.result for task in state.tasks]])}
         said = [Shown(texts[each]) for each in dict.fromkeys(self._run.notes.get("said", [])) if each in texts]
@@ -44,11 +42,17 @@ class Answer:
         self._shown = _with_unstored(stored, said)
         await self._run.reconcile(self._items())
 
-    async def note_plain(self, update: Any, said: Container[str]) -> None:
-        """LangGraph does not stream a message that is a dict or a tuple, which a rerun cannot tell from the state."""
-        items = [str(each.item) for each in _public(messages.without(_plain_messages(update), self._known))]
-        if new := {messages.digest(each) for each in items if each and each.strip() not in said}:
-            await self._run.remember(plain=sorted(new.union(self._run.notes.get("plain", []))))
+    async def note(self, returned: list[Any], said: Collection[str], text_calls: Collection[tuple[str, str]]) -> None:
+        """Stores what the state does not show: the messages that were dicts or tuples, which LangGraph does not stream,
+        and the tools with `return_direct` that have returned text."""
+        plain = messages.without([each for each in returned if not isinstance(each, BaseMessage)], self._known)
+        items = [str(each.item) for each in _public(plain) if each.item]
+        items = [
+            each for each in items if not (messages.quotes(each, said) if self._only_stored else each.strip() in said)
+        ]
+        for name, texts in ("plain", items), ("text_calls", map(repr, text_calls)):
+            if new := {*map(messages.digest, texts)}.difference(noted := self._run.notes.get(name, [])):
+                await self._run.remember(**{name: sorted([*noted, *new])})
 
     async def add(self, event: Event) -> None:
         if event.message is None:
@@ -69,7 +73,7 @@ class Answer:
         else:
             items = list(messages.public(event.message))
         for item in items:
-            shown = Shown(item, event.message.id, None if is_from_node else event.id)
+            shown = Shown(item, event.message.id, None if is_from_node else event.id, event.is_inner)
             if isinstance(item, str):
                 self._shown.append(shown)
                 await self._run.complete(event.id, item)
@@ -85,17 +89,29 @@ class Answer:
     ) -> None:
         added = self._added(state)
         final = [each for each in _public(added) if not self._reveals(each.item, private)]
-        result = [] if state.tasks else messages.direct_answers(added, _direct_tools(self._graph))
+        result = [] if state.tasks else self._direct_answers(added)
         if self._run.show_result != "always":
             # A breakpoint may follow any step, but `interrupt()` addresses a person.
             if not state.tasks or any(each["id"] for each in pauses):
                 # Earlier messages may be notes or examples for a model.
                 last = [each for each in added if isinstance(messages.parsed(each), AIMessage | ToolMessage)][-1:]
                 result += [each.item for each in _public(last) if isinstance(each.item, str) and each in final]
-            final = [each for each in final if self._was_shown(each, final)]
-        if not self._only_stored:
-            final = _with_unstored(final, [each for each in self._shown if not has_failed(each.model_call)])
+            final = [each for each in final if self._was_shown(each, final) or self._was_held(each)]
+        kept = [each for each in self._shown if each.is_inner or not self._only_stored]
+        final = _with_unstored(final, [each for each in kept if not has_failed(each.model_call)])
         await self._run.finish([each.item for each in final], *result, pauses=pauses)
+
+    def _direct_answers(self, added: list[Any]) -> list[str]:
+        tools = [tool for _, node in nodes.tool_nodes(self._graph) for tool in node.tools_by_name.values()]
+        answers = []
+        for each in messages.direct_answers(added, {tool.name for tool in tools if tool.return_direct}):
+            is_text = messages.digest(repr((each.name, each.tool_call_id))) in self._run.notes.get("text_calls", [])
+            answers.append(messages.text_of(each) if is_text else Structured(messages.text_of(each)))
+        return answers
+
+    def _was_held(self, stored: Shown) -> bool:
+        """Whether readers lack it only because no node had returned it to the thread, as in a paused subgraph."""
+        return self._only_stored and messages.digest(str(stored.item)) not in self._run.notes.get("plain", [])
 
     def _was_shown(self, stored: Shown, final: list[Shown]) -> bool:
         """Whether readers have received a version of it. A call is an example only if it comes with its result."""
@@ -103,14 +119,11 @@ class Answer:
             return item["call_id"] in _call_ids(self._shown) or _call_ids(final).count(item["call_id"]) == 1
         if stored.message_id and any(each.message_id == stored.message_id for each in self._shown):
             return True
-        texts = [each.strip() for each in self._items() if isinstance(each, str)]
-        return any(text and text in item for text in texts) if self._only_stored else item.strip() in texts
+        return item.strip() in [each.strip() for each in self._items() if isinstance(each, str)]
 
     def _reveals(self, item: Item, private: Collection[str]) -> bool:
         """Whether it quotes a private model, and readers have not received it."""
-        if self._only_stored or not isinstance(item, str) or item in self._items():
-            return False
-        return any(text in item if len(text) >= MIN_QUOTED else text == item.strip() for text in private)
+        return isinstance(item, str) and item not in self._items() and messages.quotes(item, private)
 
     def _is_new(self, item: Item) -> bool:
         """Some providers repeat call ids, so a result is new if a call waits for it."""
@@ -124,7 +137,16 @@ class Answer:
         return [each.item for each in self._shown]
 
     def _added(self, state: Any) -> list[Any]:
-        return messages.without(messages.of_state(state), self._known)
+        return messages.without(messages.of_state(state, only_shared=self._only_stored), self._known)
+
+
+def _without_called(state: Any, graph: Any) -> Any:
+    """Omits the unfinished subgraphs whose messages may never reach the thread."""
+    tasks = []
+    for task in state.tasks:
+        if task.state and (subgraph := nodes.shared_subgraph(graph, task.name)):
+            tasks.append(task._replace(state=_without_called(task.state, subgraph)))
+    return state._replace(tasks=tasks)
 
 
 def _public(added: list[Any]) -> list[Shown]:
@@ -154,20 +176,6 @@ def _with_unstored(stored: list[Shown], shown: list[Shown]) -> list[Shown]:
             merged += stored[end : place + 1]
             end = max(end, place + 1)
     return merged + stored[end:]
-
-
-def _direct_tools(root: Any) -> set[str]:
-    graphs = [root, *(graph for _, graph in root.get_subgraphs(recurse=True))]
-    nodes = [node.bound for graph in graphs for node in getattr(graph, "nodes", {}).values()]
-    return {name for node in nodes for name, tool in getattr(node, "tools_by_name", {}).items() if tool.return_direct}
-
-
-def _plain_messages(update: Any) -> list[Any]:
-    if isinstance(update, Command):
-        return _plain_messages(update.update)
-    if isinstance(update, list | tuple):
-        return [message for each in update for message in _plain_messages(each)]
-    return [each for each in messages.listed(update) if not isinstance(each, BaseMessage)]
 
 
 def _strings(value: Any) -> Iterator[str]:

@@ -36,6 +36,17 @@ async def pauses(run: Run, graph: Any, state: Any) -> list[Activity]:
     return [{"type": "interrupt", "id": id} for id in ids]
 
 
+def names_of(run: Run, activities: list[Activity]) -> list[str]:
+    """The ids with which `resume` decides these pauses."""
+    return [AFTER + run.id, *(each["id"] for each in activities if each["id"])]
+
+
+async def current_names(history: History, state: Any) -> list[str]:
+    """The same for the thread's pause, whichever reply has shown it."""
+    _, newest = await newest_checkpoints(history, None)
+    return [each.id for each in state.interrupts] + ([AFTER + _writer(newest)] if newest and _writer(newest) else [])
+
+
 def attempts_of(run: Run) -> re.Pattern[str]:
     """Matches the ids of the replies that have attempted the run or its decision."""
     return re.compile(re.escape(run.decides) + r"(~\d+)?" if run.decides else re.escape(run.id))

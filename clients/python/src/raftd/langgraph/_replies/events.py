@@ -1,19 +1,22 @@
 """Translates the events of a running graph."""
 
 import asyncio
-from collections.abc import AsyncGenerator, Awaitable, Callable, Container, Hashable
+from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Hashable
 from contextlib import aclosing, suppress
 from typing import Any, NamedTuple
-from uuid import UUID
+from uuid import UUID, uuid4
 
 from langchain_core.callbacks import BaseCallbackHandler
-from langchain_core.messages import AIMessageChunk
+from langchain_core.messages import AIMessageChunk, BaseMessage
 from langchain_core.outputs import LLMResult
 from langchain_core.runnables import RunnableConfig
 from langchain_core.runnables.config import merge_configs
 from langgraph.errors import GraphBubbleUp
+from langgraph.types import Command
 
 from ..._async.holding import despite_cancellation
+from . import messages, nodes, path_of
+from ._internals import direct_text_call, stores_its_model
 from .messages import text_of
 
 NAMESPACE = "langgraph_checkpoint_ns"
@@ -24,16 +27,30 @@ class Event(NamedTuple):
     message: Any
     """None if the model has failed."""
     is_complete: bool = True
+    is_inner: bool = False
+    """Whether a tool has called the model."""
+
+
+Update = Callable[[list[Any], Collection[str], Collection[tuple[str, str]]], Awaitable[None]]
+"""Gets the messages that a node returns before they are stored, the texts of the public models, and the results of
+`direct_text_call`."""
 
 
 class Events(BaseCallbackHandler):
     """LangGraph's own stream tells neither when a model has ended or failed, nor that a tool has called it. So models
-    are followed by callbacks, which may run on any thread, and the stream adds the messages that nodes return."""
+    are followed by callbacks, which may run on any thread, and the stream adds the messages that nodes return.
+
+    With `only_stored`, a model's text counts only when a node returns it in `messages`, unless that is certain."""
 
     run_inline = True
 
-    def __init__(self, inner: bool, on_update: Callable[[Any, Container[str]], Awaitable[None]]):
-        """`on_update` gets what a node returns before it is stored, and the texts of the public models."""
+    def __init__(self, graph: Any, inner: bool, only_stored: bool, on_update: Update):
+        self._graph = graph
+        self._only_stored = only_stored
+        self._shared_nodes: set[UUID] = set()
+        self._held: set[UUID] = set()
+        """The calls of public models that are not streamed."""
+        self._text_calls: list[tuple[str, str]] = []
         self._on_update = on_update
         self._public_texts: set[str] = set()
         self._inner = inner
@@ -48,10 +65,10 @@ class Events(BaseCallbackHandler):
         self.private_texts: set[str] = set()
         """The texts of the models that have the tag `nostream`."""
 
-    async def of(self, graph: Any, input: Any, config: RunnableConfig, **options: Any) -> AsyncGenerator[Event, None]:
+    async def of(self, input: Any, config: RunnableConfig, **options: Any) -> AsyncGenerator[Event, None]:
         config = merge_configs(config, {"callbacks": [self]})
         options |= {"stream_mode": "messages", "subgraphs": True}
-        task = asyncio.create_task(self._follow(graph.astream(input, config, **options)))
+        task = asyncio.create_task(self._follow(self._graph.astream(input, config, **options)))
         task.add_done_callback(lambda _: self._put(None))
         try:
             # A node's own chunks form a message, which ends at any other event.
@@ -80,7 +97,7 @@ class Events(BaseCallbackHandler):
         async with aclosing(stream):
             async for _, (message, metadata) in stream:
                 is_chunk = isinstance(message, AIMessageChunk)
-                if (is_chunk and "ls_model_type" in metadata) or message.id in self._handled:
+                if self._only_stored or (is_chunk and "ls_model_type" in metadata) or message.id in self._handled:
                     continue
                 if not metadata.get(NAMESPACE, "").startswith(tuple(self._tool_namespaces)):
                     self._put(Event(message.id, message, is_complete=not is_chunk))
@@ -91,21 +108,44 @@ class Events(BaseCallbackHandler):
             self._loop.call_soon_threadsafe(self._queue.put_nowait, event)
 
     def on_tool_start(self, *_: Any, **run: Any) -> None:
+        self._in_tools.add(run["run_id"])
         if not self._inner:
-            self._in_tools.add(run["run_id"])
             self._tool_namespaces.append(f"{(run.get('metadata') or {}).get(NAMESPACE)}|")
+
+    def on_tool_end(self, *_: Any, **__: Any) -> None:
+        if call := direct_text_call():
+            self._text_calls.append(call)
 
     def on_chain_start(self, *_: Any, **run: Any) -> None:
         self._parents[run["run_id"]] = run.get("parent_run_id")
         if run.get("parent_run_id") in self._in_tools:
             self._in_tools.add(run["run_id"])
+        is_node = any(tag.startswith("graph:step:") for tag in run.get("tags") or [])
+        if self._only_stored and is_node and self._shared_node(run):
+            self._shared_nodes.add(run["run_id"])
 
     on_retriever_start = on_chain_start
 
     async def on_chain_end(self, outputs: Any, **run: Any) -> None:
         # A graph that is invoked synchronously has another loop, and its messages pass through the calling node.
-        if asyncio.get_running_loop() is self._loop and run["run_id"] not in self._in_tools:
-            await self._on_update(outputs, self._public_texts)
+        if asyncio.get_running_loop() is not self._loop or (run["run_id"] in self._in_tools and not self._inner):
+            return
+        returned = messages_of(outputs)
+        await self._on_update(returned, self._public_texts, self._text_calls)
+        for each in returned if run["run_id"] in self._shared_nodes else ():
+            self._put_stored(each)
+
+    def _put_stored(self, data: Any) -> None:
+        """As in LangGraph's stream, a dict or a tuple is private, unless it has the text of a public model."""
+        message = messages.parsed(data)
+        if message and (isinstance(data, BaseMessage) or messages.quotes(text_of(message), self._public_texts)):
+            if message.id is None:
+                message = message.model_copy(update={"id": uuid4().hex})
+            if message.id not in self._handled:
+                self._put(Event(message.id, message))
+
+    def _shared_node(self, run: dict[str, Any]) -> Any:
+        return nodes.shared_node(self._graph, path_of((run.get("metadata") or {}).get(NAMESPACE, "")))
 
     async def on_chain_error(self, error: BaseException, **run: Any) -> None:
         if isinstance(error, GraphBubbleUp):
@@ -115,8 +155,14 @@ class Events(BaseCallbackHandler):
 
     def on_chat_model_start(self, *_: Any, **run: Any) -> None:
         self._parents[run["run_id"]] = run.get("parent_run_id")
-        if "nostream" not in (run.get("tags") or []):
-            self._is_public[run["run_id"]] = run.get("parent_run_id") not in self._in_tools
+        if "nostream" in (run.get("tags") or []):
+            return
+        if run.get("parent_run_id") in self._in_tools:
+            self._is_public[run["run_id"]] = self._inner
+        elif self._only_stored and not stores_its_model(self._shared_node(run)):
+            self._held.add(run["run_id"])
+        else:
+            self._is_public[run["run_id"]] = True
 
     def on_llm_new_token(self, *_: Any, **run: Any) -> None:
         if (chunk := getattr(run.get("chunk"), "message", None)) and run["run_id"] in self._is_public:
@@ -130,14 +176,24 @@ class Events(BaseCallbackHandler):
             self._handled.add(message and message.id)
             if is_public:
                 self._public_texts.add(text_of(message).strip())
-                self._put(Event(run["run_id"], message))
-        elif "nostream" in (run.get("tags") or []):
-            self.private_texts.update(each.text.strip() for batch in response.generations for each in batch)
+                self._put(Event(run["run_id"], message, is_inner=run.get("parent_run_id") in self._in_tools))
+        elif run["run_id"] in self._held or "nostream" in (run.get("tags") or []):
+            texts = self._public_texts if run["run_id"] in self._held else self.private_texts
+            texts.update(each.text.strip() for batch in response.generations for each in batch)
 
     def on_llm_error(self, error: BaseException, **run: Any) -> None:
         if self._is_public.pop(run["run_id"], None):
             self._failed.add(run["run_id"])
             self._put(Event(run["run_id"], None))
+
+
+def messages_of(update: Any) -> list[Any]:
+    """Those in what a node returns, or in a run's input."""
+    if isinstance(update, Command):
+        return messages_of(update.update)
+    if isinstance(update, list | tuple):
+        return [message for each in update for message in messages_of(each)]
+    return messages.listed(update)
 
 
 async def _joined(task: asyncio.Task[None]) -> None:

@@ -3,7 +3,7 @@
 LangGraph takes every resumption for the permission to pass a breakpoint. A subgraph that code calls is unknown until it
 reads from the saver, so the saver calls the guard in the run's config."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from contextvars import Context, ContextVar
 from dataclasses import dataclass, field
 from re import Pattern
@@ -61,6 +61,8 @@ class Guard:
     """The ids of the checkpoints at which the run may pass no breakpoint."""
     unlisted: Pattern[str] | None
     """If the saver cannot list all of those: matches the replies that have written them."""
+    unapproved: Container[str]
+    """The ids of the tool calls whose approval the question has withdrawn."""
     error: Exception | None = None
     _loaded: set[str] = field(default_factory=set)
     """The namespaces in which this attempt may have written."""
@@ -106,7 +108,8 @@ class Guard:
         if must_begin and not stop_resuming(namespace) and calling_graph(Pregel) != {}:
             self._fail(namespace)
         takes_input = must_begin or (parents and not settings.get(RESUMING))
-        return _with_all_results(saved) if takes_input or saved.metadata.get("source") == "input" else saved
+        needs_results = takes_input or saved.metadata.get("source") == "input"
+        return _with_all_results(saved, self.unapproved) if needs_results else saved
 
     def _declared(self, namespace: str) -> Any:
         """The top-level graph, or one that is itself a node. Any other may get breakpoints from its caller."""
@@ -152,7 +155,7 @@ def _due(graph: Any, saved: CheckpointTuple) -> set[str]:
     return set(state.next) - {START}
 
 
-def _with_all_results(saved: CheckpointTuple) -> CheckpointTuple:
+def _with_all_results(saved: CheckpointTuple, unapproved: Container[str]) -> CheckpointTuple:
     """For a subgraph with its own memory, whose previous run may have been stopped in a tool."""
     values = saved.checkpoint["channel_values"]
     if not isinstance(values.get("messages"), list):
@@ -160,5 +163,5 @@ def _with_all_results(saved: CheckpointTuple) -> CheckpointTuple:
     writes = [] if saved.metadata.get("source") == "input" else saved.pending_writes or []
     written = [each for _, channel, value in writes for each in messages.listed({channel: value})]
     results = [each for each in written if getattr(each, "type", None) == "tool"]
-    values = values | {"messages": messages.with_all_results(values["messages"] + results)}
+    values = values | {"messages": messages.with_all_results(values["messages"] + results, unapproved)}
     return saved._replace(checkpoint={**saved.checkpoint, "channel_values": values})

@@ -1,7 +1,7 @@
 """Decides what an attempt passes to the graph.
 
 The first attempt notes the checkpoint at which it begins as `base`, the keys of other messages that are not part of
-its answer as `known`, and a command's `progress` or that it `asks` a question."""
+its answer as `known`, and a command's `progress`, or that it `asks` a question and which calls stay `unapproved`."""
 
 import logging
 from collections.abc import Mapping
@@ -20,8 +20,12 @@ from .._saver import nothing_to_resume
 from . import commands, decisions, messages
 from .guard import REPLY
 from .history import History
+from .pauses import Pauses
+from .unapproved import unapproved_calls
 
 _log = logging.getLogger("raftd.langgraph")
+
+OUTDATED = "the decision is outdated, and was not carried out"
 
 
 class Attempt(NamedTuple):
@@ -49,8 +53,9 @@ def address(thread: str, checkpoint: str | None = None) -> RunnableConfig:
 
 
 class Inputs:
-    def __init__(self, run: Run, graph: Any, state: Any, durability: str | None):
+    def __init__(self, run: Run, graph: Any, state: Any, pauses: Pauses, durability: str | None):
         self._run = run
+        self._pauses = pauses
         self._graph = graph
         self._state = state
         self._thread: str = state.config["configurable"]["thread_id"]
@@ -82,7 +87,7 @@ class Inputs:
             is_latest = checkpoint in (None, self._latest)
             if is_latest and (objection := await decisions.objection(run, self._history, newest)):
                 if not self._answers_by_id(input):
-                    self._report(objection)
+                    await self._report(objection)
                     return Attempt(None, None, messages.keys(messages.of_state(self._state)), has_work=False)
                 await self._keep_breakpoints()
             return await self._continuation(input, checkpoint)
@@ -96,11 +101,16 @@ class Inputs:
             state = await self._graph.aget_state(address(self._thread, checkpoint), subgraphs=True)
             if command is None:
                 await run.note_question()
+                await self._withdraw_pause()
         if command and command.resume is not None and state.created_at is None:
             raise nothing_to_resume(self._thread)
+        if not run.decides and await self._is_decision(command, state):
+            await run.note_decision()
         now = command and await commands.progress_of(self._graph, state)
         answers = command and commands.answers_of(run, command, run.notes.get("progress") or now)
         if not answers and commands.is_for_interrupt(run, command) and state is self._state:
+            if "base" not in run.notes and (state.interrupts or not state.tasks):
+                await run.writer._set({"reason": OUTDATED})
             await self._keep_breakpoints()
         if "base" not in run.notes:
             base = checkpoint or self._latest
@@ -119,8 +129,16 @@ class Inputs:
             return Attempt(rest, checkpoint, known)
         return Attempt(rest, None, known, rest is not None or self._has_work(answers or {}))
 
-    def _report(self, objection: str) -> None:
-        """It is no error, since anybody can click an old button."""
+    async def _is_decision(self, command: Any, state: Any) -> bool:
+        """Whether it answers an interrupt or passes a breakpoint, rather than continue a stopped run."""
+        if command and command.resume is not None:
+            return True
+        is_unfinished = state is self._state and state.tasks and self._latest
+        return bool(is_unfinished) and await self._pauses.runs_since_pause(str(self._latest)) == 0
+
+    async def _report(self, objection: str) -> None:
+        """It is no error, since anybody can click an old button. Readers can tell the reply from a success."""
+        await self._run.writer._set({"reason": OUTDATED})
         _log.warning(
             "thread %s: the decision %s runs nothing: %s. To pass the current pause, call resume(%r), or start() a "
             "reply without a question, and run its job.",
@@ -150,18 +168,32 @@ class Inputs:
             if input is None:
                 raise ValueError(f"thread {self._thread}: the graph has no `messages`. Pass its input to stream_reply.")
             pending = []
+        unapproved = await self._withdraw_pause()
         given = messages.listed(input)
         added = [each.message for each in pending if each.reply != run.id]
         added += merged([each.message for each in pending if each.reply == run.id], given, messages.content_of)
         if added and (self._state.tasks or checkpoint) and type(channel).__name__ not in ("LastValue", "NoneType"):
             turn = messages.after_last_question(stored)
             unfinished = [] if checkpoint else await self._unfinished_step(stored)
-            added = messages.without(messages.with_all_results(turn + unfinished + added), messages.keys(turn))
-        await run.remember(base=base, known=messages.keys(messages.without(added, messages.keys(given))), asks=True)
+            added = messages.without(
+                messages.with_all_results(turn + unfinished + added, unapproved), messages.keys(turn)
+            )
+        others = messages.keys(messages.without(added, messages.keys(given)))
+        await run.remember(base=base, known=others, asks=True, unapproved=unapproved)
         if pending:
             await run.deliver(run.id, pending)
         known = messages.keys(stored + added)
         return Attempt(input if added == given else _with_messages(input, added), checkpoint, known)
+
+    async def _withdraw_pause(self) -> list[str]:
+        """Returns the ids of the tool calls that have waited for it."""
+        if not (self._state.tasks and self._latest):
+            return []
+        await self._pauses.note_question(
+            await decisions.current_names(self._history, self._state), self._run.writer.lease
+        )
+        runs = await self._pauses.runs_since_pause(self._latest)
+        return await unapproved_calls(self._graph, self._state, self._history, runs)
 
     async def _unfinished_step(self, stored: list[Any]) -> list[Any]:
         """Its messages, which new input would discard."""

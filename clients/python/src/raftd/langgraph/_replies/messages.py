@@ -1,7 +1,7 @@
 """The messages of a graph's state, and what readers get of them."""
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from hashlib import sha256
 from itertools import takewhile
 from typing import Any
@@ -9,9 +9,11 @@ from typing import Any
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage, convert_to_messages
 
 from ..._conversations.output import Item
-from ..._replies import INTERRUPTED, tool_call, tool_result
+from ..._replies import INTERRUPTED, WITHDRAWN, tool_call, tool_result
 
 ROLES = {"human": "user", "system": "system", "ai": "assistant"}
+MIN_QUOTED = 12
+"""A shorter text, such as a classifier's "no", may be part of an answer by chance."""
 
 
 def parsed(data: Any) -> BaseMessage | None:
@@ -68,6 +70,10 @@ def after_last_question(messages: list[Any]) -> list[Any]:
     return list(takewhile(lambda each: not isinstance(parsed(each), HumanMessage), reversed(messages)))[::-1]
 
 
+def quotes(item: str, texts: Collection[str]) -> bool:
+    return any(text in item if len(text) >= MIN_QUOTED else text == item.strip() for text in texts if text)
+
+
 def digest(text: str) -> str:
     return sha256(text.encode(errors="surrogatepass")).hexdigest()[:12]
 
@@ -101,8 +107,9 @@ def _identities(data: Any) -> Iterator[str]:
     yield digest(repr([message.type, message.content, list(public(message))] if message else data))
 
 
-def with_all_results(messages: list[Any]) -> list[Any]:
-    """Makes a result follow each tool call directly, since models reject the history otherwise."""
+def with_all_results(messages: list[Any], unapproved: Container[str]) -> list[Any]:
+    """Makes a result follow each tool call directly, since models reject the history otherwise. The calls with the
+    ids in `unapproved` have not run."""
     rest, ordered = [(each, parsed(each)) for each in reversed(messages)], []
     while rest:
         data, message = rest.pop()
@@ -115,14 +122,15 @@ def with_all_results(messages: list[Any]) -> list[Any]:
                 missing.remove(result.tool_call_id)
                 ordered.append(rest.pop(place)[0])
         # A subgraph and its parent add the same result, and `add_messages` merges them by id.
-        ids = {call: f"{keys([data])[0]}-{call}" for call in missing}
-        ordered += [ToolMessage(INTERRUPTED, tool_call_id=call, id=id, status="error") for call, id in ids.items()]
+        for call in dict.fromkeys(missing):
+            text = WITHDRAWN if call in unapproved else INTERRUPTED
+            ordered.append(ToolMessage(text, tool_call_id=call, id=f"{keys([data])[0]}-{call}", status="error"))
     return ordered
 
 
 def public(data: Any) -> Iterator[Item]:
     message = parsed(data)
-    if isinstance(message, ToolMessage) and message.content != INTERRUPTED:
+    if isinstance(message, ToolMessage) and message.content not in (INTERRUPTED, WITHDRAWN):
         yield tool_result(message.tool_call_id, message.status == "error")
     elif isinstance(message, AIMessage):
         if text := text_of(message):
@@ -130,7 +138,7 @@ def public(data: Any) -> Iterator[Item]:
         yield from (tool_call(call["name"], call["id"]) for call in message.tool_calls)
 
 
-def direct_answers(messages: list[Any], direct_tools: Container[str | None]) -> list[str]:
+def direct_answers(messages: list[Any], direct_tools: Container[str | None]) -> list[ToolMessage]:
     """The results with which a finished run ends, if their tools have `return_direct`."""
     last: Iterable[Any] = takewhile(lambda each: isinstance(each, ToolMessage), map(parsed, reversed(messages)))
-    return [text_of(each) for each in last if each.name in direct_tools and each.status != "error"][::-1]
+    return [each for each in last if each.name in direct_tools and each.status != "error"][::-1]
