@@ -123,7 +123,7 @@ class Builder:
         self.random, self.world, self.is_working = Random(f"agent {seed}"), world, is_working
         self.numbers = count(10)
         self.rounds_left = self.random.choice([1, 1, 2])
-        self.is_parallel = False
+        self.is_parallel = self.confirms = False
         self.pauses = 0
         self.before_pause = set()
         """What earlier replies have stored. After a late response, ADK omits some of that from the prompt."""
@@ -170,6 +170,7 @@ class Builder:
             options["sub_agents"].append(inner)
             return call(inner.name, request=PRIVATE)
         name = self.name("tool")
+        self.confirms |= kind == "confirmed"
         is_silent = kind == "long-running" and is_alone and self.random.random() < 0.5
         self.hidden |= {name} if is_hidden else set()
 
@@ -251,8 +252,9 @@ def subject(call):
 
 
 class AdkChat(Chat):
-    def __init__(self, seed, world, client):
+    def __init__(self, seed, world, client, app_name="app"):
         super().__init__(seed, world, client)
+        self.app_name = app_name
         self.service = RaftdSessionService(client) if client else InMemorySessionService()
         self.ids = {"user_id": "ada", "session_id": self.name}
         self.random = Random(f"decisions {seed}")
@@ -261,11 +263,11 @@ class AdkChat(Chat):
     def runner(self, service, input):
         builder = Builder(self.seed, self.world, False) if input in (GREETING, FOLLOW_UP) else self.builder
         config = ResumabilityConfig(is_resumable=builder.is_resumable)
-        app = App(name="app", root_agent=builder.root, resumability_config=config)
+        app = App(name=self.app_name, root_agent=builder.root, resumability_config=config)
         return Runner(app=app, session_service=service, auto_create_session=True)
 
     def replies(self):
-        return self.service.replies(app_name="app", **self.ids)
+        return self.service.replies(app_name=self.app_name, **self.ids)
 
     async def run_alone(self, input):
         message = Content(role="user", parts=[Part(text=input)]) if input in QUESTIONS else input
@@ -276,7 +278,7 @@ class AdkChat(Chat):
         return texts + re.findall(r"Final result of \w+", str(parts[-1:]))
 
     async def job(self, client, id, input):
-        service, ids = RaftdSessionService(client), {"app_name": "app", **self.ids}
+        service, ids = RaftdSessionService(client), {"app_name": self.app_name, **self.ids}
         message = None if input in QUESTIONS and self.seed % 3 else input
         async with (
             service.replies(**ids).reply(id, lease_ttl=LONG) as reply,
@@ -285,10 +287,11 @@ class AdkChat(Chat):
             await stream_reply(reply, self.runner(held, input), message, show_result="always", **self.ids)
 
     async def events(self):
-        session = await self.service.get_session(app_name="app", **self.ids)
+        session = await self.service.get_session(app_name=self.app_name, **self.ids)
         return session.events if session else []
 
-    async def decide(self):
+    async def waiting_calls(self):
+        """Those of one event."""
         events = await self.events()
         answered = {each.id for event in events if event.author == "user" for each in event.get_function_responses()}
         waiting = [
@@ -296,12 +299,15 @@ class AdkChat(Chat):
             for event in events
             if (event.long_running_tool_ids or set()) - answered
         ]
-        if not waiting:
+        return min(waiting, key=lambda calls: subject(calls[0]), default=[])
+
+    async def decide(self):
+        if not (calls := await self.waiting_calls()):
             return None
         self.builder.pauses += 1
         self.builder.before_pause = await self.stored_results()
         parts = []
-        for each in min(waiting, key=lambda calls: subject(calls[0]))[: self.random.randint(1, 2)]:
+        for each in calls[: self.random.randint(1, 2)]:
             response = {"result": PRIVATE}
             if each.name == "adk_request_confirmation":
                 response = {"confirmed": self.random.random() < 0.7}
