@@ -77,7 +77,7 @@ async def test_a_stopped_tool_changes_no_item(started_node, holds_store, value):
     async with AsyncClient(started_node(*FLAGS).url, timeout=50) as client:
         store = RaftdStore(client)
         tool = SlowTool(lambda: (store if holds_store else get_store()).batch([PutOp(FOLDER, "report", value)]))
-        await job(client, tool.node, None if holds_store else store, tool.has_begun)
+        await job(client, tool.node, None if holds_store else store, tool.has_begun, has_lease=holds_store)
         await store.aput(FOLDER, "report", {"data": b"new"})
         assert isinstance(await tool.finish(), LeaseLost)
         assert (await store.aget(FOLDER, "report")).value == {"data": b"new"}
@@ -94,13 +94,12 @@ async def test_a_stopped_tool_may_still_read(node):
         assert await tool.finish() == ["report", 1]
 
 
-@pytest.mark.parametrize("difference", ["no lease", "another cluster"])
 @in_loop
-async def test_a_store_that_cannot_use_the_lease_is_not_fenced(node, started_node, difference):
-    url = node.url if difference == "no lease" else started_node().url
+async def test_a_store_that_cannot_use_the_lease_is_not_fenced(node, started_node):
+    url = started_node().url
     async with AsyncClient(node.url, timeout=50) as client, AsyncClient(url, timeout=50) as own:
         tool = SlowTool(lambda: RaftdStore(own).put((uuid4().hex,), "report", {}))
-        await job(client, tool.node, None, tool.has_begun, has_lease=difference != "no lease")
+        await job(client, tool.node, None, tool.has_begun)
         assert await tool.finish() is None
 
 

@@ -16,11 +16,16 @@ ADAPTER = Adapter(
     {
         "__pregel_resuming": DECISIONS,
         "checkpoint_map": DECISIONS,
+        "__pregel_task_id": [
+            "langgraph_saver/test_exclusive.py::test_a_graph_without_a_saver_runs_agents_with_one_in_parallel"
+        ],
         "_allowed_msgpack_modules": CLASSES,
         "langgraph.checkpoint.serde.event_hooks": CLASSES,
     },
     # A loop's `config` is too common a word to rename. The tests of decisions hide it with the stack.
-    own={"_error", "_fields", "_getframe", "_log", "_loop", "_queue", "_replace", "_runner", "_serde", "config"},
+    # So are the locals of a tool's run. Without them, its result stays private.
+    own={"_error", "_fields", "_getframe", "_log", "_loop", "_queue", "_replace", "_runner", "_serde", "config"}
+    | {"content", "tool_call_id"},
 )
 OTHERS = Adapter(
     "langgraph",
