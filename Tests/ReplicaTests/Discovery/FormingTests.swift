@@ -45,6 +45,21 @@ import Tiers
         }
     }
 
+    /// A stored cluster may have such a member, since a majority formed a cluster up to release 0.11.
+    @Test(arguments: [false, true]) func aFounderThatWasNeverMetIsBoundOrLeavesByItsAddress(leaves: Bool) throws {
+        var settings = SimulationSettings()
+        settings.namesPeers = false
+        let simulation = Simulation(settings, seed: 7)
+        for place in 0...1 { simulation.start(place) }
+        simulation.run(forMilliseconds: 500)
+        for replica in try (0...1).map(simulation.replica) {
+            replica.raft.step(.bootstrap(replica.discovery.listedMembers), now: simulation.now)
+        }
+        try simulation.wait { simulation.leader != nil }
+        if leaves { try simulation.change(.leave(nodeID: "n3:7000"), at: 0) } else { simulation.start(2) }
+        try simulation.awaitMembers(leaves ? ["n1", "n2"] : ["n1", "n2", "n3"], at: leaves ? 0 : 2)
+    }
+
     @Test func oneOfThreeFormsNothing() throws {
         let simulation = Simulation(SimulationSettings(), seed: 4)
         simulation.start(0)

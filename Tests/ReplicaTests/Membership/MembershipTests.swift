@@ -120,17 +120,6 @@ import Tiers
         #expect(simulation.committed.member(named: leaver.nodeID) == nil)
     }
 
-    @Test func aMemberWhoseNameNobodyKnowsLeavesByItsAddress() throws {
-        var settings = SimulationSettings()
-        settings.namesPeers = false
-        let simulation = Simulation(settings, seed: 7)
-        simulation.start(0)
-        simulation.start(1)
-        try #require(simulation.run(withinMilliseconds: 5000) { simulation.leader != nil }, "\(simulation.troubles)")
-        try simulation.change(.leave(nodeID: "n3:7000"), at: 0)
-        #expect(simulation.committed.members.map(\.name) == ["n1", "n2"])
-    }
-
     @Test func withoutALeaderAChangeIsRefusedSoon() throws {
         let simulation = try Simulation.formed()
         simulation.crash(1)

@@ -12,7 +12,7 @@ import Tiers
     /// A cluster in which a node is about to install a snapshot: a follower that was away, or one that comes with an empty disk.
     private func installing(isEmpty: Bool, seed: UInt64) throws -> (Simulation, SimulatedNode) {
         let simulation = Simulation(SnapshotTests.eager, seed: seed)
-        for place in 0..<(isEmpty ? 2 : 3) { simulation.start(place) }
+        if isEmpty { try simulation.form(without: 2) } else { simulation.startAll() }
         try #require(simulation.run(withinMilliseconds: 5000) { simulation.leader != nil }, "\(simulation.troubles)")
         let leader = try simulation.roles().leader
         let late = isEmpty ? 2 : (leader + 1) % 3
