@@ -71,7 +71,12 @@ extension HTTP2Connection {
         guard headerBytes <= Self.maximumHeaderBytes else {
             return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
         }
-        guard frame.pointee.isRequest else { return 0 }
+        guard frame.pointee.isRequest else {
+            if name.equals("content-digest") || name.equals("repr-digest") {
+                stream(frame.pointee.hd.stream_id)?.hasDigestTrailer = true
+            }
+            return 0
+        }
         head.append(name: nameBuffer, value: valueBuffer)
         if name.equals(":method") {
             isPost = value.equals("POST")

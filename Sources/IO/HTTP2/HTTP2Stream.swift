@@ -17,6 +17,8 @@ public final class HTTP2Stream {
     public internal(set) var isPost: Bool = false
     /// False if the request has ended with its head.
     public internal(set) var hasBody: Bool = true
+    /// True if a trailer of the request has the digest of its body. Trailers are not kept.
+    public internal(set) var hasDigestTrailer: Bool = false
     /// See ``HTTP2Connection/init(keeping:claims:)``.
     public internal(set) var isClaimed: Bool = true
     /// True if the connection leaves it to the owner to reset the stream when the request outlasts the response.

@@ -80,7 +80,8 @@ final class HTTP2Exchange: Responder {
             read { () throws(HTTPParseError) in try reader?.receive(Array(bytes)) }
             if let overload = session.overload(ofBody: load.bodyBytes) { reject(overload) }
             session.openWindow(of: stream, unreadBytes: load.unreadBytes)
-        case .end: read { () throws(HTTPParseError) in try reader?.receiveEnd() }
+        case .end:
+            read { () throws(HTTPParseError) in try reader?.receiveEnd(hasDigestTrailer: stream.hasDigestTrailer) }
         case .drained: reportWritable()
         case .closed:
             close()

@@ -6,6 +6,8 @@ struct ChunkedDecoder {
         case size, chunkExtension, sizeLineFeed, data, dataReturn, dataLineFeed, trailers
     }
 
+    /// True once the body is complete, if a trailer has its digest.
+    private(set) var hasDigestTrailer = false
     private var state = State.size
     /// The chunk size read so far, then the number of bytes left of the chunk.
     private var remaining = 0
@@ -33,8 +35,9 @@ struct ChunkedDecoder {
                 takeData(input, &offset, &body)
             } else if state == .trailers {
                 guard try trailers.read(input, from: &offset) else { return false }
-                // Trailers are not used, but checked, so that another parser cannot read something else from them.
-                _ = try HeaderFieldParser.parse(trailers.bytes, from: 0, count: trailers.lineCount)
+                let fields = try HeaderFieldParser.parse(trailers.bytes, from: 0, count: trailers.lineCount)
+                let headers = HTTPHeaders(bytes: trailers.bytes, fields: fields)
+                hasDigestTrailer = headers.contains("content-digest") || headers.contains("repr-digest")
                 return true
             } else {
                 try step(input[offset], bodyBytes: body.count)

@@ -64,7 +64,8 @@ public struct MultiplexedRequestReader {
         if tail.isEmpty { tail = bytes } else { tail += bytes }
     }
 
-    public mutating func receiveEnd() throws(HTTPParseError) {
+    public mutating func receiveEnd(hasDigestTrailer: Bool = false) throws(HTTPParseError) {
+        guard !hasDigestTrailer else { throw .digestInTrailer }
         guard receivedBytes >= declaredBytes ?? 0 else {
             throw .badRequest("the request body is shorter than its declared length")
         }

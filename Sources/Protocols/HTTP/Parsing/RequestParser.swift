@@ -82,6 +82,7 @@ public struct RequestParser {
             let isComplete: Bool
             do throws(HTTPParseError) {
                 isComplete = try chunks.decode(input, from: &offset, into: &request.body)
+                if chunks.hasDigestTrailer { throw .digestInTrailer }
             } catch {
                 // For the error response, which may name the request.
                 partial = request
@@ -115,6 +116,7 @@ public struct RequestParser {
                 (state, isComplete) = (.fixedBody(remaining: remaining - count), count == remaining)
             } else {
                 isComplete = try chunks.decode(input.extracting(0..<end), from: &offset, into: &part)
+                if chunks.hasDigestTrailer { throw .digestInTrailer }
             }
         }
         if isComplete { (state, partial, isInParts) = (.head, nil, false) }
@@ -185,5 +187,14 @@ public struct RequestParser {
         guard let request = partial.take() else { preconditionFailure("a body without a head") }
         state = .head
         return request
+    }
+}
+
+extension HTTPParseError {
+    /// Handlers do not see trailers, so such a body would be stored without the check that its sender expects.
+    static var digestInTrailer: HTTPParseError {
+        HTTPParseError(
+            .badRequest, code: "invalid_digest",
+            "a digest in a trailer cannot be verified. Nothing was changed; send it in a header", headers: [])
     }
 }
