@@ -114,6 +114,8 @@ def test_packaged_nodes_become_a_secured_cluster_that_heals(machines, setup, tmp
     gaps = {"backups", "continuous-backup", "verification"}
     temporary = {"data-directory"} if "set --data-dir" in first.node.logged else set()
     assert failed_checks(first) == {"tokens"} | gaps | temporary
+    for machine in machines:
+        assert [machine.status_of("PUT", "/v1/kv/key"), machine.status_of("GET", "/v1/backup")] == [401, 401]
 
     second.raftctl("token", "create", "alice", "--admin")
     third.raftctl("put", "greeting", "hello")
@@ -181,7 +183,11 @@ def test_a_cluster_without_its_volumes_waits_for_them_or_for_a_restore(machines,
     def wipe(machine):
         machine.node.wipe()
 
-    restart(lambda each: each.raftctl(*setup))
+    def set_up_without_required_tokens(machine):
+        machine.raftctl(*setup)
+        machine.config.write_text(json.dumps(json.loads(machine.config.read_text()) | {"require-tokens": False}))
+
+    restart(set_up_without_required_tokens)
     wait_healthy()
     assert first.status_of("PUT", "/v1/kv/key") == 201
     first.raftctl("backup", tmp_path / "without-tokens")
@@ -214,7 +220,7 @@ def test_a_cluster_without_its_volumes_waits_for_them_or_for_a_restore(machines,
     third.raftctl("get", "key")
     assert [each.status_of("GET", "/v1/kv/key") for each in machines] == [401] * 3
 
-    restart(wipe, lambda each: each.raftctl(*setup))
+    restart(wipe, set_up_without_required_tokens)
     wait_healthy()
     assert first.status_of("GET", "/v1/kv/key") == 401
     assert "create a token" in first.raftctl("token", "open", "--yes", function=run).output
@@ -277,14 +283,14 @@ def test_a_shipper_without_a_standby_is_reported(programs, machines, member, spa
     eventually("a warning", lambda: "shippers" in warnings_of(machines[0], endpoints))
 
 
-def test_setup_renames_an_unused_node_and_warns_of_doubtful_options(machines, setup, tmp_path):
+def test_setup_renames_an_unused_node_and_warns_of_a_foreign_address(machines, setup, tmp_path):
     machine = machines[0]
     machine.run_alone()
     status, output = machine.raftctl(*setup, "--node-id=db2", f"--repo={tmp_path}", function=run)
     assert status == 0 and "warning" not in output
     assert json.loads(machine.config.read_text())["node-id"] == "db2" and not machine.node.directory.exists()
-    status, output = machine.raftctl(*setup, "--peers=db2@203.0.113.1,db3@203.0.113.2", "--repo=a/b", function=run)
-    assert status == 0 and "203.0.113.1 is not an address of this machine" in output and "is the folder" in output
+    status, output = machine.raftctl(*setup, "--peers=db2@203.0.113.1,db3@203.0.113.2", function=run)
+    assert status == 0 and "203.0.113.1 is not an address of this machine" in output
 
 
 def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
@@ -305,6 +311,7 @@ def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
         (other, ["--peers=db3@a,db2@a."], "twice"),
         (running, [], "holds another CA"),
         (other, ["--repo=s3:bucket"], "backup.env"),
+        (other, ["--repo=bucket/raftd"], "give an absolute path"),
         (other, ["--repo=s3:a'b"], "cannot contain"),
         (other, ["--peers=db1@a,db2@b"], "does not list this node"),
         (other, ["--peers=db3@a,db2@A"], "twice"),

@@ -54,7 +54,7 @@ struct Readiness {
         let listed: [JSONObject] = document["tokens"]?.array?.compactMap(\.object) ?? []
         guard document["closed"]?.bool ?? !listed.isEmpty else {
             return .failed(
-                "tokens", "authentication is disabled",
+                "tokens", "the cluster has no tokens",
                 remedy:
                     "Run raftctl token create NAME --admin; if clients are running, see docs/operations/security.md first"
             )

@@ -19,7 +19,10 @@ struct ListTokensCommand: ClusterCommand {
             let tokens = answer["tokens"]?.array?.compactMap(\.object) ?? []
             if !tokens.isEmpty { Console.say(TextTable([TokenRow.head] + tokens.map(TokenRow.cells)).text) }
             let isClosed = answer["closed"]?.bool ?? !tokens.isEmpty
-            if !isClosed { Console.say("authentication is disabled: any client that can reach a node has full access") }
+            if !isClosed {
+                Console.say(
+                    "authentication is disabled: any client has full access, except at nodes with require-tokens")
+            }
             if isClosed, tokens.isEmpty {
                 Console.say(
                     "authentication is enabled, but no tokens exist: only each node's operator-token is accepted")

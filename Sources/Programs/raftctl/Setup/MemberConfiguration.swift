@@ -71,6 +71,7 @@ struct MemberConfiguration {
         settings["replace-after"] = old["replace-after"] ?? "1m"
         settings["cluster-ca"] = .string(authorityPath)
         settings["http-cert"] = old["http-cert"] ?? "auto"
+        settings["require-tokens"] = true
         let lines: [String] = settings.members.filter { !["join", "insecure"].contains($0.key) }.map {
             "  \(JSONValue.string($0.key).text): \($0.value.text)"
         }

@@ -11,7 +11,8 @@ import TLS
 struct SetupCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "setup",
-        abstract: "Configures this machine's new node as a member of a cluster, with TLS and automatic healing.",
+        abstract:
+            "Configures this machine's new node as a member of a cluster, with TLS, authentication and automatic healing.",
         discussion: """
             Run it as root on every machine, with the same options, while raftd is stopped. It updates the \
             configuration file, and writes cluster.pem and ca.pem beside it. With a repository, it also sets \
@@ -78,7 +79,7 @@ struct SetupCommand: ParsableCommand {
                 """
                 \(member.nodeID) is configured at \(member.address), in a cluster of \(member.names.joined(separator: ", "))
                 clients need \(node.file("ca.pem")); keep \(node.file("cluster.pem")) secret
-                next: start raftd on every machine, and enable authentication with raftctl token create NAME --admin
+                next: start raftd on every machine, and create the first token with raftctl token create NAME --admin
                 """)
         }
     }
@@ -91,14 +92,15 @@ struct SetupCommand: ParsableCommand {
         guard !text.contains("'"), text.unicodeScalars.allSatisfy({ $0.value >= 0x20 }) else {
             throw ValidationError("--repo cannot contain ' or a control character: define a remote in rclone.conf")
         }
-        do {
-            guard case .folder(let path) = try RepositoryLocation(text) else { return text }
-            let folder: String = StandardIO.absolute(path)
-            if folder != StandardIO.resolved(path) { warn("--repo is the folder \(folder): a bucket is REMOTE:PATH") }
-            return folder
-        } catch {
-            throw ValidationError("--repo: \(error)")
+        let location: RepositoryLocation
+        do { location = try RepositoryLocation(text) } catch { throw ValidationError("--repo: \(error)") }
+        guard case .folder(let path) = location else { return text }
+        let folder: String = StandardIO.absolute(path)
+        guard folder == StandardIO.resolved(path) else {
+            throw ValidationError(
+                "--repo would be the folder \(folder): give an absolute path, or a bucket as REMOTE:PATH")
         }
+        return folder
     }
 
     /// The contents of `--ca`, and its certificates without the key.
