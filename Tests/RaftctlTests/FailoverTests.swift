@@ -44,6 +44,22 @@ import Tiers
         #expect(asked == [1, 0])
     }
 
+    @Test(arguments: [500, 502, 504, 520, 524]) func aProxysErrorLeavesTheOutcomeUnknown(code: UInt16) throws {
+        let page = FakeNode.Reaction.answer(HTTPResponse(HTTPStatus(code), body: Array("<html>".utf8)))
+        let (result, asked) = try send(write, effect: .eachTime, to: [page], [.written])
+        #expect(status(result) == ToolExit.outcomeUnknown && asked == [1, 0])
+        for effect in [ClusterClient.Effect.none, .once, .independent] {
+            #expect(try send(write, effect: effect, to: [page], [.written]).result.get().status == .created)
+        }
+        let rejected = try send(write, effect: .independent, to: [page], [.refusal(.conflict, "conflict")])
+        #expect(status(rejected.result) == ToolExit.outcomeUnknown)
+    }
+
+    @Test func aNodesOwnErrorIsFinal() throws {
+        let (result, asked) = try send(write, effect: .once, to: [.refusal(HTTPStatus(507), "no_space")], [.written])
+        #expect(try result.get().status.code == 507 && asked == [1, 0])
+    }
+
     @Test func aWriteThatMayHaveHappenedGoesOnWithAKey() throws {
         let (result, asked) = try send(
             write, effect: .once, to: [.refusal(.gatewayTimeout, "outcome_unknown")], [.written])

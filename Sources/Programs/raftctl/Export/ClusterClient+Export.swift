@@ -11,17 +11,18 @@ extension ClusterClient: Cluster {
         let results = try findClientAddresses().first.map { leader in
             nodes.ask(
                 requests.map { (leader, $0) }, timeoutMilliseconds: timeoutMilliseconds,
-                connections: requests.allSatisfy { $0.method == .get } ? 1 : 32)
+                connections: requests.allSatisfy(\.method.isSafe) ? 1 : 32)
         }
         var hasFailed = false
         return try requests.enumerated().map { place, request in
             if case .success(let response)? = results?[place] {
-                if ![401, 502, 503, 504].contains(response.status.code) || response.lacksContents { return response }
+                let isFinal: Bool = ![401, 503].contains(response.status.code) && !response.isOutcomeUnknown
+                if isFinal || response.lacksContents { return response }
             } else if !hasFailed {
                 hasFailed = true
                 forgetClientAddresses()
             }
-            return try send(request, effect: request.method == .get ? .none : .once)
+            return try send(request, effect: request.method.isSafe ? .none : .once)
         }
     }
 

@@ -68,7 +68,7 @@ struct Attempts {
         _ answer: Result<HTTPClientResponse, HTTPClientError>, of address: Endpoint
     ) throws(ToolFailure) -> HTTPClientResponse? {
         switch answer {
-        case .success(let response) where response.status == .gatewayTimeout:
+        case .success(let response) where response.isOutcomeUnknown:
             lastAnswer = "\(address) responded: \(ServerError(response).message)"
             try doubt(lastAnswer)
         case .success(let response) where response.status == .serviceUnavailable:

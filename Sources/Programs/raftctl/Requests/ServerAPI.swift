@@ -43,6 +43,8 @@ struct ServerError {
     let status: HTTPStatus
     let code: String
     let message: String
+    /// True if the request may have taken effect: after a node's 504, or a proxy's error in place of the response.
+    let isOutcomeUnknown: Bool
 
     init(_ response: HTTPClientResponse) {
         self.init(response.status, body: response.body)
@@ -51,6 +53,9 @@ struct ServerError {
     init(_ status: HTTPStatus, body: [UInt8]) {
         self.status = status
         let document = JSONObject(reading: body)
+        isOutcomeUnknown =
+            status.isGatewayError
+            || status.hundreds == 5 && status != .serviceUnavailable && document?["code"]?.string == nil
         code = document?["code"]?.string ?? "\(status.code)"
         message = document?["error"]?.string ?? ServerError.plainText(body) ?? "\(status.code) \(status.reason)"
     }
@@ -75,7 +80,7 @@ struct ServerError {
             switch status {
             case .preconditionFailed: ToolExit.compareFailed
             case .serviceUnavailable where isTemporary: ToolExit.unavailable
-            case .gatewayTimeout: ToolExit.outcomeUnknown
+            case _ where isOutcomeUnknown: ToolExit.outcomeUnknown
             case HTTPStatus(401), .forbidden: ToolExit.accessDenied
             default: .failure
             }
@@ -83,7 +88,14 @@ struct ServerError {
     }
 }
 
+extension HTTPStatus {
+    fileprivate var isGatewayError: Bool { code == 502 || self == .gatewayTimeout }
+}
+
 extension HTTPClientResponse {
+    /// See ``ServerError/isOutcomeUnknown``.
+    var isOutcomeUnknown: Bool { status.hundreds == 5 && ServerError(self).isOutcomeUnknown }
+
     /// The JSON object in a successful response.
     /// - Throws: the server's error, or that the response is malformed.
     func document() throws(ToolFailure) -> JSONObject {
