@@ -68,9 +68,8 @@ extension RaftctlCommand {
         }
         do {
             var command = try parse(words)
-            for warning in RepeatedOptions.warnings(in: words.map(ByteArgument.text), of: type(of: command)) {
-                Console.complain("warning: \(warning)")
-            }
+            let repeated: [String] = RepeatedOptions.warnings(in: words.map(ByteArgument.text), of: type(of: command))
+            guard repeated.isEmpty else { throw ValidationError(repeated.joined(separator: "; ")) }
             try command.run()
         } catch {
             end(error, words: words)

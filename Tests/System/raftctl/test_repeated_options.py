@@ -9,7 +9,7 @@ from testbed.support.commands import output_of, run
 
 
 def warned(output):
-    return re.findall(r"(-[-a-z ]+) is given \d+ times, but only its last value is used", output)
+    return re.findall(r"(-[-a-z ]+) is given \d+ times", output)
 
 
 @pytest.mark.parametrize(
@@ -24,10 +24,10 @@ def warned(output):
         ("lock a --ttl 60 -- true --ttl 1 --ttl 2", []),
     ],
 )
-def test_raftctl_warns_on_standard_error(programs, node, line, names):
+def test_raftctl_rejects_them(programs, node, line, names):
     endpoints = ["--endpoints", node.url, "--endpoints", f"{node.url}/"]
     done = subprocess.run([programs.raftctl, *endpoints, *line.split()], capture_output=True, text=True, timeout=90)
-    assert (done.returncode, warned(done.stderr), warned(done.stdout)) == (0, names, []), done.stderr
+    assert (done.returncode, warned(done.stderr), warned(done.stdout)) == (64 if names else 0, names, []), done.stderr
 
 
 def test_a_node_logs_a_second_configuration_file(started_node, tmp_path):

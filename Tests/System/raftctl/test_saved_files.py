@@ -86,3 +86,24 @@ def test_a_node_with_data_rejects_a_misspelled_variable_too(node):
     node.stop()
     status, output = run(*node.arguments, env=os.environ | {"RAFTD_HTTP_CRET": "secret"})
     assert status == 64 and "did you mean RAFTD_HTTP_CERT?" in output and "secret" not in output
+
+
+def test_rules_from_a_file_mean_what_they_show(programs, node, random):
+    admin = require_tokens(node)
+    rules = ["kv/jobs/*", "kv/my config", "sessions/a%0D"]
+
+    def create(name, text):
+        words = ["token", "create", name, "--write", text, "--output=json", f"--endpoints={node.url}"]
+        return run(programs.raftctl, *words, env=os.environ | {"RAFTCTL_TOKEN": admin.access.token})
+
+    def stored(name):
+        return [token["write"] for token in admin.ask("GET", "/v1/tokens").json()["tokens"] if token["name"] == name]
+
+    assert create("plain", ",".join(rules)).status == 0
+    separators = [",", ", ", "\n", "\r\n", "\r", ",\r\n", " \n\n\t", "\u00a0\n\ufeff"]
+    for number in range(12):
+        text = random.choice(["", "\ufeff", "\n  "]) + rules[0]
+        text += "".join(random.choice(separators) + rule for rule in rules[1:]) + random.choice(["", "\r", " \r\n"])
+        assert create(f"t{number}", text).status == 0 and stored(f"t{number}") == stored("plain"), text
+    for text in "kv/a kv/b", "kv/a;kv/b", "kv/a\tb", "kv/a  # the settings", "kv/a\x1a", "kv/a,,kv/b", "\r\n":
+        assert create("doubtful", text).status == 64 and stored("doubtful") == [], text

@@ -18,7 +18,10 @@ struct JoinCommand: ClusterCommand {
     @Argument(help: ArgumentHelp("The node's advertised cluster address.", valueName: "host:port"))
     var address: String
 
-    @Flag(help: "Keep the node a learner, which replicates all data but does not vote. A voter stays a voter.")
+    @Flag(
+        help:
+            "Keep the node a learner, which replicates all data but does not vote. A voter stays a voter, and the exit status is then 3."
+    )
     var asLearner = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -32,18 +35,18 @@ struct JoinCommand: ClusterCommand {
             "/raft/join",
             ["node_id": .string(nodeID), "addr": .string(address), "as_learner": .bool(asLearner)])
         _ = try client.send(request, to: .cluster, effect: .independent).document()
-        reportDone("\(nodeID) is a member at \(address)")
-        guard asLearner, let role = votingRole(on: client) else { return }
-        Console.complain(
+        let result: String = "\(nodeID) is a member at \(address)"
+        guard asLearner, let role = votingRole(on: client) else { return reportDone(result) }
+        throw ToolFailure(
             """
-            warning: \(nodeID) \(role), because --as-learner does not demote a member. To make it a learner, run \
+            \(result), but \(role), because --as-learner does not demote a member. To make it a learner, run \
             raftctl leave \(nodeID), and then repeat this command
-            """)
+            """, ToolExit.compareFailed)
     }
 
     /// The rest of a sentence if the node votes or is about to; `nil` for a learner, or if the cluster does not say.
     private func votingRole(on client: ClusterClient) -> String? {
-        // discarded: the join has succeeded, and its exit status must not change
+        // discarded: the join has succeeded
         guard let status = try? client.leaderStatus(), status.hasMember(calledBy: nodeID) else { return nil }
         guard status.learners.contains(nodeID) else { return "stays a voter" }
         let isPromoted = status.document["promoting"]?.array?.contains(.string(nodeID)) == true

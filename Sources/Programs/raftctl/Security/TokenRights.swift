@@ -21,6 +21,11 @@ struct TokenRights: ParsableArguments, CustomStringConvertible {
         guard admin || !(read.paths + write.paths).isEmpty else {
             throw ValidationError("give the token's permissions: --read, --write or --admin")
         }
+        if let rule = (read.paths + write.paths).first(where: PathList.isDoubtful) {
+            throw ValidationError(
+                "`\(Printable.text(rule))` is not one rule: separate rules by commas or line breaks, omit comments, and percent-encode such characters in a name, as in %20"
+            )
+        }
     }
 
     func write(to body: inout JSONObject) {
@@ -36,7 +41,7 @@ struct TokenRights: ParsableArguments, CustomStringConvertible {
     }
 }
 
-/// Paths of the API, separated by commas.
+/// Paths of the API, separated by commas or line breaks. White space around a path is ignored.
 struct PathList: ExpressibleByArgument, CustomStringConvertible {
     let paths: [String]
 
@@ -45,8 +50,19 @@ struct PathList: ExpressibleByArgument, CustomStringConvertible {
     }
 
     init?(argument: String) {
-        paths = argument.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        let lines: [String] = argument.split(whereSeparator: \.isNewline).map { SavedText.trimmed(String($0)) }
+        let list: String = lines.filter { !$0.isEmpty }.reduce("") {
+            $0 + ($0.isEmpty || $0.hasSuffix(",") ? "" : ",") + $1
+        }
+        paths = list.split(separator: ",", omittingEmptySubsequences: false).map { SavedText.trimmed(String($0)) }
+        // An unset shell variable leaves an empty one.
         guard paths.allSatisfy({ !$0.isEmpty }) else { return nil }
+    }
+
+    /// True if the path has a control character, or seems to continue with another rule or a comment.
+    static func isDoubtful(_ path: String) -> Bool {
+        path.unicodeScalars.contains { $0.properties.generalCategory == .control || $0 == "\u{FEFF}" }
+            || path.contains(/[\s;]((kv|sessions|heaps|leases)\/|metrics$)|\s#|;$/)
     }
 
     var description: String { paths.joined(separator: ",") }

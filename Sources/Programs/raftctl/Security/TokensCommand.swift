@@ -28,8 +28,8 @@ struct CreateTokenCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Creates a token and prints its secret, which is shown only once.",
         discussion: """
-            LIST is a comma-separated list of REST API paths without /v1/, such as kv/app/*, sessions/alpha, heaps/*, \
-            metrics. A trailing * matches any suffix, and * alone matches all keys, sessions, heaps and leases. Write \
+            LIST has REST API paths without /v1/, separated by commas or line breaks, such as kv/app/*, sessions/alpha, \
+            heaps/*, metrics. A trailing * matches any suffix, and * alone matches all keys, sessions, heaps and leases. Write \
             permission includes read permission.
             """)
 
