@@ -121,23 +121,14 @@ import Testing
         #expect(inventory.lastRevision(of: lost.chain + 1) == nil)
     }
 
-    @Test func aStandbyForAnotherRepositoryTakesOverByDefault() throws {
+    @Test func aStandbyForAnotherRepositoryTakesOverOnlyAfterARestart() throws {
         let (active, standby) = (try world.follow(), world.newShipper(on: "b", location: "other"))
         let other = Repository(MemoryStore(Bucket()))
         try world.run(standby, to: other)
         try ship(active)
         try world.run(standby, intervals: 30, to: other)
-        #expect(world.shipping?.latest.location == "other" && world.reports.contains { $0.hasPrefix("the log moves") })
-    }
-
-    @Test func aStandbyForAnotherRepositoryTakesOverOnlyAfterARestart() throws {
-        let (active, standby) = (try world.follow(), world.newShipper(on: "b", location: "other", movesLog: false))
-        let other = Repository(MemoryStore(Bucket()))
-        try world.run(standby, to: other)
-        try ship(active)
-        try world.run(standby, intervals: 30, to: other)
         #expect(world.shipping?.latest.location == "memory" && world.reports.last?.hasPrefix("not taking over") == true)
-        try world.run(world.newShipper(on: "b", location: "other", movesLog: false), to: other)
+        try world.run(world.newShipper(on: "b", location: "other"), to: other)
         #expect(world.shipping?.latest.location == "other" && world.reports.contains { $0.hasPrefix("the log moves") })
     }
 

@@ -48,10 +48,10 @@ final class LogWorld: ShippedCluster, BackupRunner {
     var revision: LogIndex { source.state.lastApplied }
     var segments: [SegmentName] { bucket[.log].keys.compactMap(SegmentName.init).sorted() }
 
-    func newShipper(on host: String = "a", location: String = "memory", movesLog: Bool = true) -> Shipper {
+    func newShipper(on host: String = "a", location: String = "memory") -> Shipper {
         shippers += 1
         let identity = Shipment(shipper: shippers, host: host, location: location, interval: 1000)
-        return Shipper(identity, movesLog: movesLog, backups: self) { [unowned self] in reports.append($0) }
+        return Shipper(identity, backups: self) { [unowned self] in reports.append($0) }
     }
 
     /// Lets some intervals pass.

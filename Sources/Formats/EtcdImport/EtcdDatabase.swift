@@ -1,3 +1,5 @@
+import Bytes
+
 // etcd's buckets. Numbers are big-endian; a revision is main u64, "_", sub u64.
 //
 //     key         revision, and "t" for a delete → mvccpb.KeyValue
@@ -5,6 +7,7 @@
 //     meta        consistent_index, term (from 3.5), scheduledCompactRev, finishedCompactRev, storageVersion (from 3.6)
 //     auth        authEnabled → 0 or 1
 //     authUsers   name → authpb.User
+//     members     id → JSON with peerURLs and clientURLs
 //     alarm       etcdserverpb.AlarmMember (2: 1 for NOSPACE, 2 for CORRUPT) → nothing
 
 /// The database of an etcd member, or a snapshot of it: everything but the keys, which ``KeyReplay`` reads.
@@ -22,6 +25,8 @@ public struct EtcdDatabase {
     /// The last compaction, finished or not; 0 if there was none.
     public private(set) var compacted: Int64 = 0
     public private(set) var isAuthenticationEnabled: Bool = false
+    /// True if a member serves clients over TLS, and so may require their certificates.
+    public private(set) var hasClientTLS: Bool = false
     public private(set) var users: [[UInt8]] = []
     public private(set) var hasSpaceAlarm: Bool = false
     public private(set) var hasCorruptionAlarm: Bool = false
@@ -40,6 +45,14 @@ public struct EtcdDatabase {
             if !key.elementsEqual("authEnabled".utf8) || value != [0] { isAuthenticationEnabled = true }
         }
         try file.forEach(in: "authUsers") { name, _ in users.append(Array(name)) }
+        try file.forEach(in: "members") { _, member in
+            // discarded: a member that cannot be read may have TLS
+            let object: JSONObject? = (try? JSONParser.parse(member))?.object
+            let urls: [String] = (object?["clientURLs"]?.array ?? []).compactMap(\.string)
+            if object == nil || urls.contains(where: { $0.hasPrefix("https:") || $0.hasPrefix("unixs:") }) {
+                hasClientTLS = true
+            }
+        }
         try file.forEach(in: "alarm") { alarm, _ in
             try alarm.forEachField(of: "an alarm") { field, type, _ in
                 if field == 2, type == 1 { hasSpaceAlarm = true }

@@ -1,11 +1,11 @@
 import HTTP
 
 /// Exports from a running cluster through the REST API, so that a token's scopes apply.
-public struct ClusterExport {
+public final class ClusterExport {
     /// The most logs whose first pages are requested together. A page has about 4 MiB at most.
     private static let window: Int = 16
-    /// For a log that is truncated or trimmed while it is read, and for a file that is replaced.
-    private static let maximumAttempts: Int = 20
+    /// For a log that is truncated or trimmed while it is read, and for a file or heap that is replaced.
+    static let maximumAttempts: Int = 20
 
     /// The reason why one heap cannot be read.
     public struct HeapFailure: Error {
@@ -26,14 +26,18 @@ public struct ClusterExport {
         var indexes: Range<UInt64> { record.firstIndex..<record.firstIndex + (record.entryCount ?? 0) }
     }
 
-    private let cluster: any Cluster
-    private let selection: Selection
-    private let writer: ExportWriter
+    let cluster: any Cluster
+    let selection: Selection
+    let writer: ExportWriter
+    var heaps: HeapSelection
+    /// False until a step has made it matter which heaps the token may read.
+    var hasCheckedHeapAccess: Bool = false
 
     public init(_ selection: Selection, of cluster: any Cluster, to writer: ExportWriter) {
         self.cluster = cluster
         self.selection = selection
         self.writer = writer
+        heaps = HeapSelection(selection)
     }
 
     public func run() throws {
@@ -112,6 +116,7 @@ public struct ClusterExport {
             guard try page.number(.epoch) == log.epoch, try page.items.first?.number(.index) == remaining.lowerBound
             else { return false }
             for (index, entry) in zip(remaining, page.items) { try writer.add(EntryRecord(entry), at: index) }
+            for entry in page.items where entry.isStep { try noteHeaps(of: entry) }
             remaining = remaining.dropFirst(page.items.count)
         }
         try writer.endLog(log.record)

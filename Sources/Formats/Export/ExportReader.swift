@@ -13,13 +13,18 @@ public struct ExportReader {
         /// The log is complete.
         case endOfSession(lastTimestamp: UInt64?)
         case file(StoredFile)
+        /// - Parameter keepsName: true if other items are renamed, but this one lacks their prefix.
+        case heap(HeapRecord, keepsName: Bool)
         case part([UInt8])
-        /// The file is complete.
-        case endOfFile
+        /// The file or heap is complete.
+        case endOfParts
     }
 
+    /// A file or heap whose parts follow.
     private struct OpenFile {
-        let key: [UInt8]
+        /// For messages.
+        let subject: String
+        let isSelected: Bool
         let line: Int
         let size: UInt64
         var partBytes: UInt64 = 0
@@ -35,6 +40,9 @@ public struct ExportReader {
 
     /// False if the input is marked as a partial export.
     public private(set) var isComplete: Bool = true
+    /// The heaps that get a new name. A step that names one is changed too, so a second reader must be given them.
+    public var renamedHeaps: Set<[UInt8]> = []
+    private var heaps: HeapSelection
     private var lines: LineReader
     private let selection: Selection
     private let newPrefix: [UInt8]
@@ -52,6 +60,7 @@ public struct ExportReader {
     public init(_ selection: Selection, newPrefix: [UInt8]?, read: @escaping () throws -> [UInt8]?) {
         lines = LineReader(read)
         self.selection = selection
+        heaps = HeapSelection(selection)
         self.newPrefix = newPrefix ?? selection.prefix
     }
 
@@ -110,6 +119,7 @@ public struct ExportReader {
         case "entry": try takeEntry(fields)
         case "session": try takeSession(fields)
         case "key": try takeKey(fields)
+        case "heap": try takeHeap(fields)
         case "part": try takePart(fields)
         case "header":
             if !isEmpty { try endInput() }
@@ -124,7 +134,8 @@ public struct ExportReader {
             headerLine = nil
             if fields[.complete]?.parsed?.bool == false { isComplete = false }
         default:
-            throw ExportFailure(#"`type` must be "header", "session", "entry", "key", "part" or "end", in lower case"#)
+            throw ExportFailure(
+                #"`type` must be "header", "session", "entry", "key", "heap", "part" or "end", in lower case"#)
         }
         isEmpty = false
     }
@@ -133,8 +144,11 @@ public struct ExportReader {
         try endItem()
         try fields.allow([.type, .key, .keyBase64, .value, .valueBase64, .ttl, .fileSize])
         var record = try KeyRecord(fields)
-        file = try fields.number(.fileSize).map { OpenFile(key: record.key, line: lines.number, size: $0) }
-        guard selection.includes(key: record.key) else { return }
+        let isSelected: Bool = selection.includes(key: record.key)
+        file = try fields.number(.fileSize).map {
+            OpenFile(subject: "file \(record.key.shown)", isSelected: isSelected, line: lines.number, size: $0)
+        }
+        guard isSelected else { return }
         record.key = try renamed(record.key, "the key", maximum: Key.maximumEtcdCount)
         guard file != nil else { return records.append(.key(record)) }
         guard let stored = StoredFile(record), record.ttl == nil else {
@@ -143,14 +157,31 @@ public struct ExportReader {
         records.append(.file(stored))
     }
 
+    private mutating func takeHeap(_ fields: Fields) throws {
+        try endItem()
+        try fields.allow([.type, .heap, .size, .contentType, .tags])
+        var record = try HeapRecord(fields, typeField: .contentType)
+        let isSelected: Bool = heaps.includes(record.name)
+        let size: UInt64 = try fields.number(.size) ?? 0
+        file = OpenFile(subject: "heap \(record.name.shown)", isSelected: isSelected, line: lines.number, size: size)
+        guard isSelected else { return }
+        let renames: Bool = newPrefix != selection.prefix
+        guard record.name.starts(with: selection.prefix) else {
+            return records.append(.heap(record, keepsName: renames))
+        }
+        if renames { renamedHeaps.insert(record.name) }
+        record.name = try renamed(record.name, "the name", maximum: Name.maximumCount)
+        records.append(.heap(record, keepsName: false))
+    }
+
     private mutating func takePart(_ fields: Fields) throws {
-        guard let key = file?.key else {
-            throw ExportFailure(#"a part must follow a "key" line with `file_size`, or another part"#)
+        guard let isSelected = file?.isSelected else {
+            throw ExportFailure(#"a part must follow a "key" line with `file_size`, a "heap" line, or another part"#)
         }
         try fields.allow([.type, .dataBase64])
         guard let bytes = try fields.bytes(.dataBase64) else { throw ExportFailure("a part needs `data_base64`") }
         file?.partBytes += UInt64(bytes.count)
-        if selection.includes(key: key) { records.append(.part(bytes)) }
+        if isSelected { records.append(.part(bytes)) }
     }
 
     private mutating func takeSession(_ fields: Fields) throws {
@@ -189,20 +220,31 @@ public struct ExportReader {
         }
         log?.lastTimestamp = try fields.time(.timestamp)
         log?.count += 1
-        if selection.includes(session: name) { records.append(.entry(EntryRecord(fields))) }
+        guard selection.includes(session: name) else { return }
+        try heaps.note(fields)
+        records.append(.entry(EntryRecord(renamedHeaps.isEmpty ? fields : try withRenamedHeaps(fields))))
+    }
+
+    private func withRenamedHeaps(_ entry: Fields) throws -> Fields {
+        var entry: Fields = entry
+        for field in HeapSelection.stepFields {
+            guard let name = try entry.text(field), renamedHeaps.contains(name) else { continue }
+            entry.set(field, text: try renamed(name, "the heap's name", maximum: Name.maximumCount))
+        }
+        return entry
     }
 
     private mutating func endItem() throws {
         try endLog()
-        guard let file = file.take(), selection.includes(key: file.key) else { return }
+        guard let file = file.take(), file.isSelected else { return }
         guard file.partBytes == file.size else {
             throw ExportFailure(
                 """
-                the parts of the file \(file.key.shown) have \(file.partBytes) bytes, but line \(file.line) states \
+                the parts of the \(file.subject) have \(file.partBytes) bytes, but line \(file.line) states \
                 \(file.size): export it again
                 """)
         }
-        records.append(.endOfFile)
+        records.append(.endOfParts)
     }
 
     private mutating func endLog() throws {

@@ -16,7 +16,7 @@ public protocol ExportOutput: AnyObject {
     func warn(_ message: String)
 }
 
-/// Writes the lines of an export. A log or file reaches the output only when all of it was read.
+/// Writes the lines of an export. A log, file or heap reaches the output only when all of it was read.
 public final class ExportWriter {
     private static let flushBytes: Int = 1 << 20
     /// Of a file's part, whose line then has about 1 MiB.
@@ -25,6 +25,8 @@ public final class ExportWriter {
     public private(set) var totals: Totals = Totals()
     /// False if selected data is missing from the export.
     public private(set) var isComplete: Bool = true
+    /// True if that includes a heap.
+    public private(set) var lacksHeaps: Bool = false
     /// The number of LangGraph threads in session logs whose marker keys were exported.
     public private(set) var threadMarkers: Int = 0
     /// The selected files. The caller adds or omits each, after all keys.
@@ -37,8 +39,8 @@ public final class ExportWriter {
     private var isSpooling: Bool = false
     /// The beginning of each of those lines.
     private var entryPrefix: [UInt8] = []
-    /// The LangGraph threads that were reported as incomplete.
-    private var incompleteThreads: Set<[UInt8]> = []
+    /// The LangGraph threads whose large values have not followed their keys yet, by the names of those heaps.
+    private var threadsByMissingHeap: [[UInt8]: [UInt8]] = [:]
 
     /// - Parameter spoolBytes: the most that is kept of one log or file in memory.
     public init(_ output: any ExportOutput, spoolBytes: Int = 16 << 20) {
@@ -77,16 +79,38 @@ public final class ExportWriter {
         key.write(to: &ready)
         totals.keys += 1
         if key.marksThreadLog { threadMarkers += 1 }
-        if let thread = key.threadWithHeap, incompleteThreads.insert(thread).inserted {
-            omit(
-                "the large values of the LangGraph thread \(thread.shown), which are heaps. Call RaftdSaver.migrate() and export again, or use a backup"
-            )
-        }
+        if let thread = key.threadWithHeap { threadsByMissingHeap[key.key] = thread }
         try flush(from: Self.flushBytes)
     }
 
     /// Writes nothing if `read` throws.
     public func add(_ file: StoredFile, from read: HeapSource) throws {
+        let size: UInt64 = try readParts(of: file.heap, from: read)
+        file.record.write(to: &ready, fileSize: size)
+        totals.keys += 1
+        try writeEntries()
+    }
+
+    /// Writes nothing if `read` throws.
+    public func add(_ heap: HeapRecord, from read: HeapSource) throws {
+        try discardEntries()
+        let name: String = String(decoding: heap.name, as: UTF8.self)
+        let size: UInt64? = heap.hasContents ? try readParts(of: name, from: read) : nil
+        heap.write(to: &ready, size: size)
+        if heap.hasContents { threadsByMissingHeap[heap.name] = nil }
+        totals.heaps += 1
+        try writeEntries()
+    }
+
+    /// The heaps in the order of an export, without those that belong to files.
+    func ordered(_ heaps: [HeapRecord]) -> [HeapRecord] {
+        let ofFiles: Set<[UInt8]> = Set(files.map { Array($0.heap.utf8) })
+        return heaps.filter { !ofFiles.contains($0.name) && !StoredFile.isUpload($0.name) }
+            .sorted { $0.name.lexicographicallyPrecedes($1.name) }
+    }
+
+    /// - Returns: the size of the contents in bytes.
+    private func readParts(of heap: String, from read: HeapSource) throws -> UInt64 {
         try discardEntries()
         var size: UInt64 = 0
         var part: [UInt8] = []
@@ -97,7 +121,7 @@ public final class ExportWriter {
             part.removeAll(keepingCapacity: true)
             try endEntry()
         }
-        try read(file.heap) { piece in
+        try read(heap) { piece in
             size += UInt64(piece.count)
             var rest = piece[...]
             while !rest.isEmpty {
@@ -108,9 +132,7 @@ public final class ExportWriter {
             }
         }
         if !part.isEmpty { try endPart() }
-        file.record.write(to: &ready, fileSize: size)
-        totals.keys += 1
-        try writeEntries()
+        return size
     }
 
     /// For a file whose heap cannot be read. Outside the clients' folders, its key is an ordinary one.
@@ -119,13 +141,24 @@ public final class ExportWriter {
         omit("the file \(file.record.key.shown): \(reason)")
     }
 
+    /// For a heap that cannot be read.
+    public func omit(_ heap: HeapRecord, because reason: String) {
+        lacksHeaps = true
+        omit("the heap \(heap.name.shown): \(reason)")
+    }
+
     /// Names what is missing, and marks the export as partial.
-    func omit(_ what: String) {
+    public func omit(_ what: String) {
         isComplete = false
         output.warn("not exported: \(what)")
     }
 
     public func finish() throws {
+        for thread in Set(threadsByMissingHeap.values).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            omit(
+                "the large values of the LangGraph thread \(thread.shown), which are heaps. Call RaftdSaver.migrate() and export again, or use a backup"
+            )
+        }
         ready += #"{"type":"end","complete":\#(isComplete)}"#.utf8 + [0x0A]
         try flush(from: 0)
     }

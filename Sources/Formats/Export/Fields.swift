@@ -17,7 +17,9 @@ enum Field: String, CaseIterable {
     case valueBase64 = "value_base64"
     case fileSize = "file_size"
     case dataBase64 = "data_base64"
-    case name, next, epoch, revision, sessions, leases, keys
+    case heap, size, tags
+    case contentType = "content_type"
+    case name, next, epoch, revision, sessions, leases, keys, results
     case nextIndex = "next_index"
 
     /// Grouped by length.
@@ -56,6 +58,9 @@ struct Fields {
     }
 
     subscript(field: Field) -> ArraySlice<UInt8>? { members.last { $0.field == field }?.text }
+
+    /// Replaces the value of a member by a string.
+    mutating func set(_ field: Field, text: [UInt8]) { members.append((field, text.quoted[...])) }
 
     /// Rejects other members, since a misspelled one would be lost.
     func allow(_ allowed: [Field]) throws {

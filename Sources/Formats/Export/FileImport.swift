@@ -2,26 +2,42 @@ import Bytes
 public import HTTP
 import TLS
 
-/// Temporary storage for the contents of one file, which may exceed the memory.
+/// Temporary storage for the contents of one file or heap, which may exceed the memory.
 public protocol FileUpload: AnyObject {
     func append(_ bytes: [UInt8]) throws
     /// Sends the contents as the request's body, with retries.
     func send(_ request: HTTPClientRequest) throws -> HTTPClientResponse
 }
 
+/// The import of a file or heap, whose contents come in parts.
+protocol PartsImport: AnyObject {
+    var line: Int { get }
+    /// For messages.
+    var noun: String { get }
+    var name: [UInt8] { get }
+
+    func add(_ part: [UInt8]) throws
+    /// - Throws: if the whole import must stop.
+    func finish() throws -> Import.Outcome
+}
+
 /// Imports one file as the Python client stores it: the heap first, and then the key (decision 0063).
-final class FileImport {
+final class FileImport: PartsImport {
     /// The time for which a sweep spares the heap, as in the client.
     private static let fence: (seconds: Int, bytesPerSecond: Int, maximumSeconds: Int) = (600, 10_000, 86_400)
 
     let line: Int
-    let file: StoredFile
+    let noun: String = "file"
+    var name: [UInt8] { file.record.key }
+    private let file: StoredFile
+    private let overwrites: Bool
     private let upload: any FileUpload
     private let cluster: any Cluster
     private let hasher: SHA256.Hasher = SHA256.Hasher()
     private var size: Int = 0
 
-    init(_ file: StoredFile, line: Int, through upload: any FileUpload, to cluster: any Cluster) {
+    init(_ file: StoredFile, line: Int, overwrites: Bool, through upload: any FileUpload, to cluster: any Cluster) {
+        self.overwrites = overwrites
         self.file = file
         self.line = line
         self.upload = upload
@@ -34,9 +50,8 @@ final class FileImport {
         size += part.count
     }
 
-    /// - Throws: if the whole import must stop.
-    func finish(overwrites: Bool) throws -> Import.Outcome {
-        let digest = "sha-256=:\(Base64.encode(hasher.finish())):"
+    func finish() throws -> Import.Outcome {
+        let digest = hasher.digestHeader()
         let old = try readKey()
         if let old, old.value == file.record.value {
             let heap = try cluster.send(file.firstByteRequest)
@@ -124,4 +139,9 @@ final class FileImport {
         let response = try cluster.send(HTTPClientRequest(.delete, path))
         guard response.status.hundreds == 2 || response.status == .notFound else { throw response.failure }
     }
+}
+
+extension SHA256.Hasher {
+    /// Finishes the hash, and returns it as the value of `Repr-Digest`.
+    func digestHeader() -> String { "sha-256=:\(Base64.encode(finish())):" }
 }

@@ -21,7 +21,7 @@ public final class Import {
     public private(set) var rejected: UInt64 = 0
     /// The first line that may not have been imported yet.
     public var pendingLine: Int? { file?.line ?? (logs.map(\.line) + keys.map(\.line)).min() }
-    /// Needed for input that has files.
+    /// Needed for input that has files or heaps.
     public var makeUpload: (() throws -> any FileUpload)?
 
     private let cluster: any Cluster
@@ -34,7 +34,7 @@ public final class Import {
     private var logs: [LogImport] = []
     private var keys: [KeyImport] = []
     /// It is imported alone.
-    private var file: FileImport?
+    private var file: (any PartsImport)?
     private var byteCount: Int = 0
 
     /// - Parameter runID: random; it names stages and idempotency keys.
@@ -85,18 +85,30 @@ public final class Import {
         case .endOfSession(let lastTimestamp): logs.last?.end(lastTimestamp: lastTimestamp)
         case .file(let stored):
             try flush()
-            guard let makeUpload else { preconditionFailure("a file is imported without `makeUpload`") }
-            file = FileImport(stored, line: line, through: try makeUpload(), to: cluster)
+            file = FileImport(
+                stored, line: line, overwrites: existing == .overwrite, through: try upload(), to: cluster)
+        case .heap(let heap, let keepsName):
+            try flush()
+            // A copy under another name must not change what the original uses.
+            file = HeapImport(
+                heap, line: line, id: "\(runID)-\(line)", overwrites: existing == .overwrite && !keepsName,
+                through: heap.hasContents ? try upload() : nil, to: cluster)
         case .part(let bytes): try file?.add(bytes)
-        case .endOfFile: try finishFile()
+        case .endOfParts: try finishParts()
         }
         if logs.count + keys.count >= Self.window.items || byteCount >= Self.window.bytes { try flush() }
     }
 
-    private func finishFile() throws {
+    private func upload() throws -> any FileUpload {
+        guard let makeUpload else { preconditionFailure("contents are imported without `makeUpload`") }
+        return try makeUpload()
+    }
+
+    private func finishParts() throws {
         guard let task = file else { return }
-        let outcome = try task.finish(overwrites: existing == .overwrite)
-        if count(outcome, "file", task.file.record.key, line: task.line) { imported.keys += 1 }
+        if count(try task.finish(), task.noun, task.name, line: task.line) {
+            if task is HeapImport { imported.heaps += 1 } else { imported.keys += 1 }
+        }
         file = nil
     }
 

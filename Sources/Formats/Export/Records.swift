@@ -149,10 +149,10 @@ struct EntryRecord {
         }
     }
 
-    /// The fields of the entry's kind. In responses, a message has an empty output heap.
+    /// The fields of the entry's kind.
     static func layout(of fields: Fields) -> [Field] {
         if fields[.dataText] != nil { return textFields }
-        return fields[.outputHeap]?.count ?? 0 > 2 ? stepFields : messageFields
+        return fields.isStep ? stepFields : messageFields
     }
 
     func writeObject(to body: inout [UInt8]) {

@@ -3,6 +3,9 @@ public import StateMachine
 
 /// Exports from the snapshot of a backup, without loading it. Of a damaged snapshot it exports what is intact.
 public struct SnapshotExport {
+    /// After ``run(next:rewind:)``, the selected heaps. The caller adds or omits each, after all files.
+    public private(set) var heaps: [HeapRecord] = []
+    private var heapSelection: HeapSelection
     private let selection: Selection
     private let writer: ExportWriter
     private let load: (ArchivedBlock) throws -> LoadedBlock?
@@ -25,6 +28,7 @@ public struct SnapshotExport {
         self.load = load
         self.selection = selection
         self.writer = writer
+        heapSelection = HeapSelection(selection)
     }
 
     /// Keys precede their leases in a snapshot, so they take a second pass, which ends after them.
@@ -32,14 +36,31 @@ public struct SnapshotExport {
     ///   - next: returns the next piece of the snapshot; `nil` at the end.
     ///   - rewind: returns to its start.
     public mutating func run(next: () throws -> [UInt8]?, rewind: () throws -> Void) throws {
-        var extractor = SnapshotExtractor { [selection] in selection.includes(session: $0) }
+        var extractor = SnapshotExtractor(readsHeaps: selection.includesHeaps) { [selection] in
+            selection.includes(session: $0)
+        }
         while !extractor.isFinished {
             for item in try extractor.add(try next()) { try take(item) }
         }
         reportDamage(before: "the end")
-        guard selection.includesKeys else { return }
-        try rewind()
-        extractor = SnapshotExtractor { _ in false }
+        if selection.includesKeys {
+            try rewind()
+            try exportKeys(next: next)
+        }
+        heaps = writer.ordered(selectedHeaps(of: extractor))
+    }
+
+    private func selectedHeaps(of extractor: SnapshotExtractor) -> [HeapRecord] {
+        var found: [[UInt8]: HeapRecord] = [:]
+        for (name, tags) in extractor.heapTags { found[name] = HeapRecord(name: name, tags: tags) }
+        for (name, stored) in extractor.contents.all where !HeapContents.isPack(name) {
+            found[name, default: HeapRecord(name: name)].mediaType = Array(stored.manifest.mediaType.utf8)
+        }
+        return found.values.filter { heapSelection.includes($0.name) }
+    }
+
+    private func exportKeys(next: () throws -> [UInt8]?) throws {
+        var extractor = SnapshotExtractor { _ in false }
         while !extractor.isFinished {
             for item in try extractor.add(try next()) {
                 switch item {
@@ -80,6 +101,11 @@ public struct SnapshotExport {
     private mutating func add(_ entry: LoggedSessionEntry) throws {
         guard var record = log, damage == nil else { return }
         try writer.add(EntryRecord(entry), at: entry.index)
+        if entry.entry.message == nil {
+            for name in [entry.entry.inputHeap, entry.entry.outputHeap, entry.entry.outputFS] {
+                heapSelection.note(name)
+            }
+        }
         nextIndex += 1
         guard nextIndex - record.firstIndex == record.entryCount else { return }
         record.changedAt = record.changedAt ?? entry.timestamp

@@ -41,6 +41,12 @@ public struct StoredFile {
         return nil
     }
 
+    /// True for the name of a heap that a client has uploaded for a file, whether or not a key still names it.
+    static func isUpload(_ heap: [UInt8]) -> Bool {
+        heap.dropLast(idCount).reversed().starts(with: "/@file-".utf8.reversed())
+            && layouts.contains { heap.firstRange(of: $0.heaps.utf8) != nil }
+    }
+
     var heapPath: String { "/v1/heaps/\(Array(heap.utf8).percentEncoded)" }
 
     /// Gets 404 if the heap has no contents, and 416 if they are empty.

@@ -7,10 +7,15 @@ public import StateMachine
 ///
 /// A replay feeds it the entries up to the accident's end, and ``scan(_:)`` the rest of the log.
 public final class Accident: ReplayTask {
+    /// The keys of the clients' job queues.
+    private static let queues: [UInt8] = Array("queues/".utf8)
+
     /// In the order of their loss.
     public private(set) var items: [LostItem] = []
     /// The heaps whose contents or tags it has destroyed.
     public private(set) var heaps: [[UInt8]] = []
+    /// The keys of job queues that are not among `items`, since restoring them would run finished jobs again.
+    public private(set) var skippedQueueKeys: Set<[UInt8]> = []
     /// The packs that have the archived entries of `items`.
     public private(set) var packs: Set<Chunk> = []
     /// The last request for a purge after its beginning.
@@ -59,7 +64,21 @@ public final class Accident: ReplayTask {
         if removals.first?.action == .deletePrefix { ownBatches.insert(firstBatch ?? entry.index) }
         if let id = command.requestID { requests.insert(id) }
         if let key = command.idempotencyKey { idempotencyKeys.insert(key.scope) }
-        add(state.losses(since: before).filter(filter.matches), by: removals, from: before, to: state)
+        let losses: [Loss] = state.losses(since: before).filter(filter.matches)
+        let skipped: Set<ItemName> = skipQueueWork(removals, at: entry.index)
+        skippedQueueKeys.formUnion(losses.map(\.item).filter(skipped.contains).map(\.name))
+        add(losses.filter { !skipped.contains($0.item) }, by: removals, from: before, to: state)
+    }
+
+    /// Workers and producers change single keys, so a delete by prefix or range is not their work.
+    /// - Returns: the keys of queues that these removals name, unless the filter's prefix selects queues.
+    private func skipQueueWork(_ removals: [Removal], at index: LogIndex) -> Set<ItemName> {
+        guard !filter.prefix.starts(with: Self.queues.dropLast()) else { return [] }
+        let work: [Removal] = removals.filter {
+            $0.target.kind == .key && $0.range.isSingle && $0.target.name.starts(with: Self.queues)
+        }
+        for removal in work where removal.action == .delete { note(.delete, of: removal.target, at: index) }
+        return Set(work.map(\.target))
     }
 
     public func isDone(at state: StateMachine) -> Bool {

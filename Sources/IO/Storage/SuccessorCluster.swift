@@ -5,9 +5,12 @@ public import StateMachine
 
 /// A new cluster of one node that continues with the state of another cluster: for restoring a backup, and for recovery without a majority.
 public struct SuccessorCluster {
-    /// The default distance of the new cluster's log from the last known entry. The old cluster may have used revisions
-    /// beyond that entry; a billion covers 11 days at 1,000 writes a second.
+    /// The distance from the last known revision if the clock is of no use. It covers 11 days at 1,000 writes a second.
     public static let defaultRevisionBump: LogIndex = 1_000_000_000
+    /// 2026-01-01T00:00:00Z in Unix seconds.
+    private static let epoch: Int = 1_767_225_600
+    /// Keeps revisions below 2^53, which JavaScript clients need, whatever the clock shows.
+    private static let maximumClock: LogIndex = 1 << 52
 
     public let clusterID: ClusterID
     /// The position after which its log goes on.
@@ -18,21 +21,33 @@ public struct SuccessorCluster {
     /// - Parameters:
     ///   - address: the node's cluster address, `host:port`.
     ///   - last: the last entry, and the highest term, that is known of the old cluster; `state` is not behind it.
+    ///   - revisionBump: the least distance of the new log from `last`.
     ///   - keepsEtcdHistory: true for a state that was imported from etcd, whose revision and history stay as they are.
     public init(
         of nodeID: String, at address: String, continuing state: StateMachine, after last: LogPosition,
-        revisionBump: LogIndex = defaultRevisionBump, keepsEtcdHistory: Bool = false
+        revisionBump: LogIndex? = nil, keepsEtcdHistory: Bool = false
     ) {
         identity = Identity(nodeID: nodeID, instance: .random())
         clusterID = .random()
         let configuration = Configuration(
             clusterID: clusterID,
             members: [Member(number: 1, nodeID: nodeID, address: address, instance: identity.instance)])
-        position = LogPosition(index: last.index + revisionBump, term: last.term + 1)
+        let index: LogIndex = keepsEtcdHistory ? last.index + 1 : Self.index(after: last.index, bump: revisionBump)
+        position = LogPosition(index: index, term: last.term + 1)
         self.state =
             keepsEtcdHistory
             ? state.rebasedKeepingEtcdHistory(to: position, configuration: configuration)
             : state.rebased(to: position, configuration: configuration)
+    }
+
+    /// The microseconds since 2026. No cluster commits entries that fast, so this exceeds the revisions and fencing
+    /// tokens of the old cluster, and of every earlier successor. A default bump on top of it would repeat them.
+    private static func index(after last: LogIndex, bump: LogIndex?) -> LogIndex {
+        var time: timespec = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        let clock: LogIndex = min(
+            LogIndex(clamping: (time.tv_sec - epoch) * 1_000_000 + time.tv_nsec / 1000), maximumClock)
+        return max(clock, last + (bump ?? (clock > last ? 1 : defaultRevisionBump)))
     }
 
     /// Writes the node's directory, durably, in place of one that an earlier attempt left there. Use a temporary name: no node may start on

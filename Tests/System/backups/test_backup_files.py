@@ -94,7 +94,7 @@ def test_a_backup_is_partial_until_missing_contents_are_supplied(raftctl, source
     data = store(source, "h")
     raftctl("backup", "bare", "--without-contents")
     raftctl("backup", "whole", "--contents", "chunks")
-    assert "1 heap (h) are not restored" in raftctl.restore(source, "bare").errors
+    assert "1 heap (h) are not restored" in raftctl.restore(source, "bare", "--allow-missing-contents").errors
     wait_verdict(source, "copy the files of a backup into contents/")
     assert "MISSING" in raftctl("status", status=1).text
 

@@ -3,6 +3,7 @@
 import json
 import lzma
 import shutil
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from testbed.programs import REPOSITORY
@@ -89,17 +90,25 @@ def test_a_restore_does_not_overwrite_a_node(raftctl, saved, source):
     assert api(source).get("key").text == "live"
 
 
-@pytest.mark.parametrize(("flags", "bump"), [([], 1_000_000_000), (["--bump-revision", 5_000], 5_000)])
-def test_revisions_continue_above_the_bump(raftctl, saved, spare, flags, bump):
-    revision = raftctl.json("verify", "complete")["revision"]
-    assert raftctl.restore(spare, "complete", *flags, "--output", "json").json()["revision"] == revision + bump
-    assert revision + bump < api(spare).put("key", "value").json()["revision"] < 2 * bump
-    assert bump < int(call(api(spare), "kv/range", key=b"key").json()["header"]["revision"]) < 2 * bump
+@pytest.mark.parametrize("flags", [[], ["--bump-revision", 5_000]])
+def test_revisions_continue_at_the_microseconds_since_2026(raftctl, saved, spare, flags):
+    def clock():
+        return (datetime.now(UTC) - datetime(2026, 1, 1, tzinfo=UTC)) // timedelta(microseconds=1)
+
+    before, old = clock(), raftctl.json("verify", "complete")["revision"]
+    revision = raftctl.restore(spare, "complete", *flags, "--output", "json").json()["revision"]
+    assert before <= revision < api(spare).put("key", "value").json()["revision"] < clock()
+    assert before - old < int(call(api(spare), "kv/range", key=b"key").json()["header"]["revision"]) < clock()
+    raftctl.connect(spare)
+    raftctl("backup", "again")
+    assert (
+        raftctl.json("restore", "again", "data", "--cluster-port=1", f"--bump-revision={10**12}")["revision"]
+        > revision + 10**12
+    )
 
 
 def test_a_bump_out_of_range_is_rejected(raftctl, saved):
-    for bump in (0, 2**53):
-        raftctl("restore", "complete", "data", "--cluster-port", 1, "--bump-revision", bump, status=64)
+    raftctl("restore", "complete", "data", "--cluster-port", 1, "--bump-revision", 2**53, status=64)
 
 
 def check_recorded(node, version):
@@ -143,7 +152,11 @@ def test_a_backup_of_release_0_3_restores(raftctl, spare):
 def test_a_backup_of_release_0_4_restores_with_and_without_its_contents(raftctl, spare, tmp_path):
     """The archive has the output of 0.4's `raftctl backup backup --contents contents` for the data beside it."""
     shutil.unpack_archive(RELEASED / "0.4" / "backup.tar.xz", tmp_path)
-    assert "are not restored" in raftctl("restore", "backup", "bare", "--cluster-port", 1).errors
+    assert "--contents DIR" in raftctl.restore_fails("backup")
+    assert (
+        "are not restored"
+        in raftctl("restore", "backup", "bare", "--cluster-port=1", "--allow-missing-contents").errors
+    )
     assert raftctl.json("verify", "backup", "--contents", "contents")["complete"]
     raftctl.restore(spare, "backup", "--contents", "contents")
     check_recorded(spare, "0.4")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from testbed.cluster import Cluster
-from testbed.support.backups import flip_bit
+from testbed.support.backups import backup_object, flip_bit
 from testbed.support.continuous import (
     Data,
     Operator,
@@ -21,8 +21,6 @@ from testbed.support.continuous import (
 )
 from testbed.support.heaps import expect, noise, store
 from testbed.support.nodes import PATIENCE
-
-BUMP = 1_000_000_000
 
 
 @dataclass(frozen=True)
@@ -87,16 +85,38 @@ def test_export_returns_a_revision_a_time_and_the_latest_moment(raftctl, moments
     assert raftctl.replayed("--latest") == moments[3].contents
 
 
-def test_without_an_option_nothing_is_replayed_but_the_log_is_mentioned(raftctl, moments):
-    export = raftctl("export", "--from=repo")
-    assert contents(export) == moments[2].contents
-    mention = rf"can also restore the moments up to \S+ \(revision {segments(raftctl.repository)[-1].last}\)"
-    assert re.search(mention, export.errors)
-    restore = raftctl("restore", "restored", "--cluster-port=1", "--output=json")
-    assert re.search(mention, restore.errors) and restore.json().get("replayed_to") is None
+def test_the_default_is_the_latest_moment_unless_a_backup_is_chosen(raftctl, moments):
+    end, newest = segments(raftctl.repository)[-1].last, raftctl.json("backups")["backups"][-1]
+    for words in [], ["--cluster", newest["cluster_id"]]:
+        assert raftctl.replayed(*words) == moments[3].contents
+    assert raftctl.json("restore", "restored", "--cluster-port=1")["replayed_to"]["revision"] == end
+    for words in ["--backup", newest["backup"]], ["--before", moments[3].time]:
+        export = raftctl("export", "--from=repo", *words)
+        assert contents(export) == moments[2].contents
+        assert re.search(rf"can also restore the moments up to \S+ \(revision {end}\)", export.errors)
 
 
-@pytest.mark.parametrize("option, number", [("--revision", 1), ("--at", 1), ("--latest", 3), (None, 2)])
+@pytest.mark.parametrize("damage", [Path.unlink, flip_bit], ids=["lost", "corrupt"])
+@pytest.mark.parametrize("words", [[], ["--latest"]], ids=["default", "latest"])
+def test_the_latest_moment_is_complete_or_fails(raftctl, moments, damage, words):
+    newest = raftctl.json("backups")["backups"][-1]
+    for segment in segments(raftctl.repository):
+        if segment.last > newest["revision"]:
+            damage(segment.path)
+    assert last_restorable(raftctl.replay_fails(*words)) == newest["revision"]
+    assert last_restorable(raftctl.restore_fails(*words)) == newest["revision"]
+    assert raftctl.replayed("--backup", newest["backup"]) == moments[2].contents
+
+
+def test_an_older_backup_does_not_pass_for_a_damaged_one(raftctl, data):
+    for value in "old", "new":
+        data.put("key", value)
+        raftctl("backup")
+    flip_bit(backup_object(raftctl.repository, "snapshots", raftctl.listed("repo")[-1]))
+    assert "is damaged" in raftctl.restore_fails("--latest")
+
+
+@pytest.mark.parametrize("option, number", [("--revision", 1), ("--at", 1), ("--latest", 3), (None, 3)])
 def test_a_restored_node_has_the_moment_and_reuses_no_shipped_revision(raftctl, moments, spare, option, number):
     moment = moments[number]
     words = {"--revision": [option, moment.revision], "--at": [option, moment.time], "--latest": [option], None: []}
@@ -104,7 +124,7 @@ def test_a_restored_node_has_the_moment_and_reuses_no_shipped_revision(raftctl, 
     raftctl.connect(spare)
     assert raftctl.contents() == moment.contents
     expect(spare, "heap", moment.heap)
-    assert Data(spare).put("new") > segments(raftctl.repository)[-1].last + BUMP
+    assert Data(spare).put("new") > segments(raftctl.repository)[-1].last
 
 
 @pytest.mark.parametrize("damage", [Path.unlink, flip_bit], ids=["lost", "corrupt"])
@@ -141,7 +161,7 @@ def test_a_moment_outside_the_log_fails(raftctl, moments):
     for words in (["--at", moment_between_writes()], ["--revision", end + 1]):
         assert last_restorable(raftctl.replay_fails(*words)) == end
         assert last_restorable(raftctl.restore_fails(*words)) == end
-    assert "first restorable moment" in raftctl.replay_fails("--at=2020-01-01T00:00")
+    assert "first restorable moment" in raftctl.replay_fails("--at=2020-01-01T00:00Z")
 
 
 def test_a_replay_that_exceeds_the_memory_is_rejected(raftctl, moments):

@@ -82,7 +82,9 @@ def test_a_missing_log_is_damage_only_where_it_was_shipped(raftctl, data, node, 
         remove(folder)
         assert "is missing" in raftctl.replay_fails("--latest")
         assert "its log is DAMAGED" in raftctl("verify", status=1).text
-    assert raftctl.replayed() == {"kv/key": "old"}
+    assert "--backup" in raftctl.replay_fails()
+    assert raftctl.replayed("--backup", raftctl.listed("repo")[-1]) == {"kv/key": "old"}
+    assert raftctl.contents("--from", offsite) == {"kv/key": "old"}
     raftctl("verify", "--repo", offsite)
     assert "has no log" in raftctl("export", "--from", offsite, "--latest").errors
 
@@ -164,13 +166,17 @@ def test_the_advice_of_verify_ends_its_error(raftctl, data, node):
     raftctl("verify")
 
 
-def test_a_time_without_a_zone_draws_a_warning_outside_utc(raftctl):
+def test_a_time_without_a_zone_is_rejected_outside_utc(raftctl):
     raftctl.repository.mkdir()
-    for time, zone, count in [
-        ("2026-12-24 18:00", "CET-1", 1),
-        ("2026-12-24", "CET-1", 1),
-        ("2026-12-24 18:00", "UTC0", 0),
-        ("2026-12-24T18:00Z", "CET-1", 0),
-        ("2026-12-24T18:00-05:00", "CET-1", 0),
+    for time, zone, is_rejected in [
+        ("2026-12-24 18:00", "CET-1", True),
+        ("2026-12-24", "CET-1", True),
+        ("2026-12-24 18:00", "UTC0", False),
+        ("2026-12-24T18:00Z", "CET-1", False),
+        ("2026-12-24T18:00-05:00", "CET-1", False),
     ]:
-        assert raftctl("backups", "--before", time, TZ=zone).errors.count("taken as UTC") == count, time
+        assert (
+            "has no zone" in raftctl("backups", "--before", time, TZ=zone, status=64 * is_rejected).errors
+        ) == is_rejected
+    for words in "export --from=repo --at", "restore new --cluster-port=1 --at", "verify --before", "changes --since":
+        assert "has no zone" in raftctl(*words.split(), "2026-01-02 18:00", TZ="EST5", status=64).errors

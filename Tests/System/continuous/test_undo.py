@@ -245,3 +245,28 @@ def test_a_purge_or_a_gap_after_the_accident_needs_force(raftctl, data, node):
     unrecoverable = data.delete("kv/unshipped")
     assert changes(raftctl, "--prefix=unshipped") == [(unrecoverable, "delete", "key", None, "unshipped")]
     assert "needs a backup" in raftctl("undo", unrecoverable, status=1).errors
+
+
+def test_the_work_of_job_queues_is_reversed_only_on_request(raftctl, data, random):
+    jobs, others = [f"queues/mail/jobs/{number}" for number in range(4)], ["accounts/ada", "queue", "users/ada"]
+    for name in jobs + others:
+        data.put(name)
+    before = raftctl.contents()
+    revisions = {}
+    for name in random.sample(jobs + others, len(jobs + others)):
+        revisions[name] = data.send("POST", "txn", then=[{"delete": {"key": name}}])["revision"]
+    whole = f"{min(revisions.values())}-{max(revisions.values())}"
+    assert "--prefix queues/" in raftctl("undo", revisions[jobs[0]], status=2).errors
+    assert undo(raftctl, whole, "--prefix=q", "--dry-run") == {"queue": "restored"}
+    assert raftctl.json("undo", whole, "--overwrites")["skipped_queue_keys"] == len(jobs)
+    assert set(raftctl.contents()) == {f"kv/{name}" for name in others}
+    assert undo(raftctl, whole, "--prefix=queues/mail/") == dict.fromkeys(jobs, "restored")
+    assert raftctl.contents() == before
+
+
+def test_a_deleted_queue_returns_without_the_jobs_that_have_finished_since(raftctl, data):
+    for name in "running", "waiting":
+        data.put(f"queues/mail/jobs/{name}")
+    first, last = data.delete("kv?prefix=queues/"), data.delete("kv/queues/mail/jobs/running")
+    expected = {"queues/mail/jobs/running": "deleted_again", "queues/mail/jobs/waiting": "restored"}
+    assert undo(raftctl, f"{first}-{last}") == expected

@@ -124,7 +124,7 @@ def test_ranges_events_and_leases_equal_etcds(etcd, serve, source):
     file = snapshot(etcd) if source == "snapshot" else etcd.db
     etcd.stop()
     content = file.read_bytes()
-    port = serve(file)
+    port = serve(file, *(["--bump-revision=0"] if source == "snapshot" else []))
     assert observe(port) == expected
     assert file.read_bytes() == content
     assert watch(port, compacted - 1, last)["compact_revision"]
@@ -150,12 +150,13 @@ def test_leases_expire_independently(etcd, serve):
     assert leases_after_renewal() == ["1", "3"]
 
 
-def test_a_stale_snapshot_with_a_bump_cancels_every_watch(etcd, serve):
+@pytest.mark.parametrize(("flags", "bump"), [([], 1_000_000_000), (["--bump-revision=1000"], 1000)])
+def test_a_stale_snapshot_cancels_every_watch(etcd, serve, flags, bump):
     call(etcd.port, "kv/put", key=b"kept")
     file = snapshot(etcd)
     call(etcd.port, "kv/put", key=b"lost")
-    port = serve(file, "--bump-revision=1000")
-    assert revision(port) == 1002
+    port = serve(file, *flags)
+    assert revision(port) == bump + 2
     assert [pair["mod_revision"] for pair in every_key(port)] == ["2"]
     assert all(watch(port, since, 0)["compact_revision"] for since in (2, 3, 4))
 
@@ -196,7 +197,8 @@ def test_a_db_that_lags_behind_its_wal_is_reported(etcd, restore):
         call(etcd.port, "kv/put", key=key)
     etcd.kill()
     status, output = restore(etcd.db, "--dry-run")
-    assert "3 write requests of etcd's WAL" in output
+    assert status == 1 and "3 write requests of etcd's WAL" in output
+    status, output = restore(etcd.db, "--dry-run", "--bump-revision=0")
     assert status == (0 if "Version: 3.4" in output_of("etcd", "--version") else 1)
     etcd.start(*FAST_ELECTIONS)
     wait_serving(etcd.port)
@@ -222,6 +224,15 @@ def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster,
     create = ["token", "create", "root", "--admin", "--output=json", f"--token-file={node.operator_token}"]
     token = json.loads(output_of(programs.raftctl, *create, f"--endpoints={node.url}"))["token"]
     assert output_of(*ETCDCTL, "--endpoints", node.url, f"--user=root:{token}", "get", "secret") == "secret\n1\n"
+
+
+def test_an_etcd_with_tls_needs_a_choice_of_authentication(cleanup, restore, tmp_path):
+    """The file does not show --client-cert-auth, but it has the advertised URLs."""
+    etcd = started_etcd(cleanup, tmp_path / "etcd", "--advertise-client-urls=https://127.0.0.1:1")
+    file = snapshot(etcd)
+    status, output = restore(file)
+    assert status == 1 and "--authentication on" in output
+    assert restore(file, "--authentication=off").status == 0
 
 
 def test_the_manual_moves_three_members_over_and_back(programs, tmp_path, cleanup, spawn):

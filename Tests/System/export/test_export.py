@@ -113,7 +113,7 @@ def test_a_backup_of_a_release_has_the_data_that_a_restore_gives(offline, member
     else:
         (tmp_path / "backup").write_bytes(lzma.decompress(file.read_bytes()) if file.suffix else file.read_bytes())
     records = offline.records("--from", *source)
-    assert {each["type"] for each in records} == {"session", "entry", "key"}
+    assert {each["type"] for each in records} >= {"session", "entry", "key"}
     offline.connect(member)
     offline.load(records)
     assert offline.records() == records
@@ -172,7 +172,8 @@ def test_a_damaged_backup_gives_its_intact_logs_and_names_the_other(raftctl, tmp
     _, *records, end = map(json.loads, result.data.splitlines())
     assert (records, end) == (first + last + key("k", "v"), END | {"complete": False})
     assert 'the conversation "b" is damaged' in result.errors
-    assert "partial" in raftctl.load(result.data).errors
+    assert "partial" in raftctl.load(result.data, status=1).errors
+    assert raftctl.records("--session=c") == last
 
 
 def test_a_backup_stores_forks_once_and_exports_each_of_them(raftctl, tmp_path):

@@ -39,7 +39,8 @@ def test_an_invalid_line_is_named_and_nothing_is_written(raftctl):
     for tail, line, cause in [
         (b'{"type": "key",\n', 101, "JSON object"),
         ('{"type":"key","key":"é","value":""}'.encode("cp1252"), 101, "UTF-8"),
-        ([{"type": "heap"}], 101, "`type`"),
+        ([{"type": "lease"}], 101, "`type`"),
+        ([{"type": "heap"}], 101, "`heap`"),
         (key("k", "v", tll=5), 101, "tll"),
         (key("k", 5), 101, "`value`"),
         (log("n" * 513), 101, "512"),

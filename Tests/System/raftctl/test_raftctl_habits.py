@@ -96,8 +96,9 @@ def test_list_is_a_verb_unless_it_is_an_argument(node, raftctl):
         assert raftctl.json(noun, "list")["name"] == "chat"
         plural = raftctl(f"{noun}s", "list")
         assert plural.data == b"" and plural.errors.endswith(f"run raftctl {noun}s\n")
-    for words in "heaps list --all", "tag list", "log list -o json", "backup list":
+    for words in "heaps list --all", "tag list", "log list -o json":
         assert "`list` was taken as" in raftctl(*words.split()).errors
+    assert "raftctl backups" in raftctl("backup", "list", status=64).errors
     write(api(node), "listed", "hi")
     matched = raftctl("sessions", "list", "-o", "json")
     assert (matched.json()["name"], matched.errors) == ("listed", "")

@@ -44,12 +44,18 @@ public struct SnapshotExtractor: Sendable {
 
     private let readsEntries: Bool
     private var appendix: BackupFraming.Appendix?
-    private var contents: HeapContents = HeapContents()
+    private let readsHeaps: Bool
+    /// With `readsHeaps`, those that were read so far.
+    public private(set) var contents: HeapContents = HeapContents()
+    public private(set) var heapTags: [(heap: [UInt8], tags: [HeapTag])] = []
 
     /// - Parameters:
     ///   - readsEntries: false for a scan that skips resident entries, and finds the ``chunkOffsets`` instead.
+    ///   - readsHeaps: true to keep the tags of heaps, and their lists of chunks.
     ///   - includesLog: false for the logs whose entries are skipped.
-    public init(readsEntries: Bool = true, includesLog: @escaping @Sendable ([UInt8]) -> Bool) {
+    public init(readsEntries: Bool = true, readsHeaps: Bool = false, includesLog: @escaping @Sendable ([UInt8]) -> Bool)
+    {
+        self.readsHeaps = readsHeaps
         self.readsEntries = readsEntries
         self.includesLog = includesLog
     }
@@ -127,7 +133,8 @@ public struct SnapshotExtractor: Sendable {
                 let value = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
                 items.append(.key(key, value: value, revision: revision))
             case .sessionLogs: if let item = try readSessionItem(&reader) { items.append(item) }
-            case .heapContents where !readsEntries: try contents.restore(from: &reader, end: .max)
+            case .heapTags where readsHeaps: heapTags.append((try reader.readName(), try reader.readTags()))
+            case .heapContents where !readsEntries || readsHeaps: try contents.restore(from: &reader, end: .max)
             case .leases:
                 let (name, lease) = try Leases.readItem(from: &reader)
                 if let id = EtcdLease.id(name) { etcdTTLs[id] = lease.milliseconds }

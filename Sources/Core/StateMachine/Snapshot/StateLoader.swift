@@ -9,7 +9,7 @@ struct StateLoader: Sendable {
     /// The part of the frame before.
     private var part: StateMachine.Part?
 
-    /// True once only the head and the lists of chunks are kept.
+    /// True once only the head, the tokens and the lists of chunks are kept.
     private(set) var isOutline: Bool = false
 
     private var keys = KeyValueStore.Loader()
@@ -33,7 +33,7 @@ struct StateLoader: Sendable {
         guard self.part.map({ $0.rawValue <= part.rawValue }) ?? true else {
             throw .malformed("a frame of kind \(part.rawValue) is out of order")
         }
-        if isOutline, part != .heapContents, part != .backups { return try reader.skip(reader.remaining) }
+        if isOutline, ![.tokens, .heapContents, .backups].contains(part) { return try reader.skip(reader.remaining) }
         if part != self.part { finishKeys() }
         self.part = part
         while !reader.isAtEnd { try restoreItem(of: part, from: &reader) }
@@ -82,6 +82,7 @@ struct StateLoader: Sendable {
         reduced.state.configuration = state.configuration
         reduced.state.contents = state.contents
         reduced.state.backups = state.backups
+        reduced.state.tokens = state.tokens
         reduced.counts = counts
         reduced.isOutline = true
         self = reduced

@@ -79,6 +79,14 @@ struct AccessTokens: Sendable {
         }
     }
 
+    /// Takes the tokens of a later state. Authentication stays enabled if either has it.
+    mutating func replace(by later: AccessTokens) {
+        let earlier: AccessTokens = self
+        self = later
+        isClosed = isClosed || earlier.isClosed
+        revision = max(revision, earlier.revision)
+    }
+
     private mutating func create(_ token: AccessToken, index: LogIndex) -> TokenOutcome {
         if let present = get(token.name) {
             // The copy of a request, whose expiry may have been computed anew.

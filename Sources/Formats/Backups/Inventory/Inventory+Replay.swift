@@ -34,6 +34,23 @@ extension Inventory {
         return backups.filter { selection.includes($0.id) && historyIDs[$0.id].map(foreign.contains) != true }
     }
 
+    /// A backup and those after it, without those that a copy of its cluster has written.
+    func backups(since first: BackupID) -> [StoredBackup] {
+        let foreign: [History.ID] = rivals(of: historyIDs[first])
+        // An unfinished backup is not listed.
+        let start: Int? =
+            backups.firstIndex { $0.id == first } ?? backups.firstIndex { $0.id.revision > first.revision }
+        return backups[(start ?? backups.count)...].filter { historyIDs[$0.id].map(foreign.contains) != true }
+    }
+
+    /// True if writes after a backup were shipped, whether or not they can still be replayed.
+    public func hasLog(after backup: StoredBackup) -> Bool {
+        end(after: backup) != nil || loss(after: backup) != nil
+            || lastShipped(after: backup.id)?.revision ?? 0 > backup.id.revision
+            || log.run(after: backup.id.revision, in: historyIDs[backup.id]?.log, ignoring: chains(unrelatedTo: backup))
+                != nil
+    }
+
     /// True if two of the backups belong to conflicting histories.
     public func areInConflict(_ backups: [StoredBackup]) -> Bool {
         let ids: Set<History.ID> = Set(backups.compactMap { historyIDs[$0.id] })

@@ -40,7 +40,6 @@ public final class Shipper {
     private static let surveyIntervals: UInt64 = 12
 
     private let identity: Shipment
-    private let movesLog: Bool
     private var base: ChainBase
     private let report: (String) -> Void
     private var position: Position?
@@ -58,12 +57,8 @@ public final class Shipper {
     private var lastSurvey: UInt64 = 0
 
     /// - Parameter identity: without a position.
-    /// - Parameter movesLog: false to leave the log to a shipper that was seen to use another repository.
-    public init(
-        _ identity: Shipment, movesLog: Bool = true, backups: any BackupRunner, report: @escaping (String) -> Void
-    ) {
+    public init(_ identity: Shipment, backups: any BackupRunner, report: @escaping (String) -> Void) {
         self.identity = identity
-        self.movesLog = movesLog
         base = ChainBase(backups, interval: identity.interval, report: report)
         self.report = report
     }
@@ -218,7 +213,7 @@ public final class Shipper {
     ) throws -> Bool {
         position = nil
         let end = try ChainEnd(of: record, try inventory(of: head.cluster, in: repository), catalog, in: repository)
-        if !movesLog, end.isElsewhere, record.location == activeLocation,
+        if end.isElsewhere, record.location == activeLocation,
             !RepositoryLocation.areAlike(record.location, identity.location)
         {
             declined = head.shipping

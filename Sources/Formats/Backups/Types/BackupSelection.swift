@@ -18,6 +18,8 @@ public struct BackupSelection: Sendable {
     }
 
     var namesBackup: Bool { !backup.isEmpty }
+    /// False if it has all backups of a cluster.
+    public var choosesBackup: Bool { namesBackup || before != nil }
 
     public func includes(_ id: BackupID) -> Bool { matchesNames(id) && id.time < before ?? .max }
 

@@ -7,14 +7,14 @@ import Storage
 struct GoalOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Replay the log up to this time, such as 2026-12-24T18:00:30 or 2026-12-24T19:00+01:00. The default zone is UTC.",
+            "Replay the log up to this time, such as 2026-12-24T18:00:30Z or 2026-12-24T19:00+01:00. The zone is optional only on a machine that uses UTC.",
             valueName: "time"))
     var at: String?
 
     @Option(help: ArgumentHelp("Replay the log up to and including this revision.", valueName: "n"))
     var revision: UInt64?
 
-    @Flag(help: "Replay the whole log.")
+    @Flag(help: "Replay the whole log. This is the default for a repository, unless --backup or --before is given.")
     var latest: Bool = false
 
     /// `nil` without one of the options.

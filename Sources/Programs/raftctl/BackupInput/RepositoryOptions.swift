@@ -63,7 +63,7 @@ struct SelectionOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Only backups taken before this time, such as 2026-12-24T18:00 or 2026-12-24T19:00+01:00. The default zone is UTC.",
+            "Only backups taken before this time, such as 2026-12-24T18:00Z or 2026-12-24T19:00+01:00. The zone is optional only on a machine that uses UTC.",
             valueName: "time"))
     var before: String?
 

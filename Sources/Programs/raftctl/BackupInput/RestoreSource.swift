@@ -11,16 +11,10 @@ protocol RestoreSource {
     var suppliesContents: Bool { get }
     /// The backup within a repository; `nil` for a file.
     var id: BackupID? { get }
-    /// The highest revision that the cluster is known to have used.
-    var highestIndex: LogIndex { get }
 
     /// Calls `body` for each intact chunk.
     /// - Returns: a description of each damaged part of the backup.
     func copyContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [String]
-}
-
-extension RestoreSource {
-    var highestIndex: LogIndex { state.lastApplied }
 }
 
 extension BackupFile: RestoreSource {
@@ -35,8 +29,6 @@ struct RepositoryBackup: RestoreSource {
     let state: StateMachine
     let id: BackupID?
     let suppliesContents: Bool = true
-    /// The highest revision in the shipped log.
-    var shippedIndex: LogIndex = 0
     private let repository: Repository
     private let index: [ChunkObject]
     private var damage: [DamagedObject] = []
@@ -64,8 +56,6 @@ struct RepositoryBackup: RestoreSource {
         }
     }
 
-    var highestIndex: LogIndex { max(state.lastApplied, shippedIndex) }
-
     func copyContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [String] {
         try copy(Set(SnapshotOutline(state).chunks()), body)
     }
@@ -90,14 +80,11 @@ struct RepositoryBackup: RestoreSource {
 
 extension Repository {
     /// The newest selected backup. It warns if the user may expect another.
-    func choose(_ selection: BackupSelection) throws -> (StoredBackup, Inventory?) {
+    func choose(_ selection: BackupSelection) throws -> (StoredBackup, Inventory) {
         let catalog = try catalog()
         let chosen = try selection.newest(of: catalog, in: location)
-        // discarded: the backup is usable without the log
-        let inventory: Inventory? = try? inventory(of: chosen.id.cluster, catalog)
-        if let inventory, inventory.areInConflict(inventory.backups(among: selection)),
-            let conflict = inventory.conflict
-        {
+        let inventory: Inventory = try inventory(of: chosen.id.cluster, catalog)
+        if inventory.areInConflict(inventory.backups(among: selection)), let conflict = inventory.conflict {
             throw ToolFailure(conflict)
         }
         StandardIO.endProgress()

@@ -32,7 +32,7 @@ struct ContinuousBackup {
             shipper: .random(in: 1..<1 << 53), host: hostName,
             location: Printable.clipped(location, toBytes: BackupState.maximumLocationBytes - 3),
             interval: intervalMilliseconds)
-        let shipper = Shipper(identity, movesLog: !command.sameRepository, backups: backups, report: Console.complain)
+        let shipper = Shipper(identity, backups: backups, report: Console.complain)
         StopRequest.install()
         var reportedAt: UInt64?
         var wasDenied: Bool = false

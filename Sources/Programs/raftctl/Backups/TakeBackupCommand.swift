@@ -56,7 +56,8 @@ struct TakeBackupCommand: ClusterCommand {
             "With --follow, the time between two uploads, in whole seconds. (default: 5s)", valueName: "time"))
     var interval: TimeSpan?
 
-    @Flag(help: "With --follow, do not take over from a shipper that was seen to use another repository.")
+    /// It names the default.
+    @Flag(help: .hidden)
     var sameRepository: Bool = false
 
     @Flag(help: "Make the cluster stop expecting scheduled and continuous backups, instead of taking a backup.")
@@ -71,7 +72,6 @@ struct TakeBackupCommand: ClusterCommand {
             throw ValidationError("--secondary needs --every and a repository, and cannot be combined with --follow")
         }
         guard follow || interval == nil else { throw ValidationError("--interval needs --follow") }
-        guard follow || !sameRepository else { throw ValidationError("--same-repository needs --follow") }
         guard !follow || !usesFile && !unschedule else {
             throw ValidationError("--follow needs a repository, and cannot be combined with a FILE or --unschedule")
         }
@@ -85,8 +85,8 @@ struct TakeBackupCommand: ClusterCommand {
             return
         }
         guard try file != nil || repository.location() != nil else { throw ValidationError("give a FILE, or --repo") }
-        guard repository.repo == nil || !CommandPath.listVerbs.contains(file ?? "") else {
-            throw ValidationError("to list a repository, run raftctl backups")
+        if let file, CommandPath.listVerbs.contains(file) {
+            throw ValidationError("to list a repository, run raftctl backups. To write a file, give ./\(file)")
         }
         guard !usesFile || file != nil && !usesRepository else {
             throw ValidationError(
@@ -119,7 +119,6 @@ struct TakeBackupCommand: ClusterCommand {
         guard let file else {
             return try backUp(to: RepositoryDestination(try repository.open(mayCreate: true)), client)
         }
-        ListingNotice.misplacedVerb(file, takenAs: "the output file", toList: "backups", run: "backups")
         let destination = try FileDestination(
             file, contents: contents, omitsContents: withoutContents, acceptsPartial: allowMissingContents)
         let start = try BackupHold.begin(client, interval: every?.seconds)

@@ -15,21 +15,21 @@ enum TimeArgument {
         return UTCTime.milliseconds(text)
     }
 
-    /// Warns if a time has no zone, and the local one is not UTC.
-    static func warnOfZone(_ text: String, of option: String) {
+    /// Rejects a time without a zone, unless it means the same in UTC and in the local zone.
+    static func validateZone(_ text: String, of option: String) throws {
         guard let time = milliseconds(text), !text.contains(/[Zz]|UTC|:.*[+-]/) else { return }
         var seconds = time_t(time / 1000)
         var local = tm()
         tzset()
         guard localtime_r(&seconds, &local) != nil, local.tm_gmtoff != 0 else { return }
-        Console.complain(
-            "warning: \(option) `\(text)` has no zone, so it is taken as UTC, not as local time: add Z, or an offset such as +01:00"
+        throw ValidationError(
+            "\(option) `\(text)` has no zone, and this machine does not use UTC: give one, as in 2026-12-24T18:00Z or 2026-12-24T19:00+01:00"
         )
     }
 
     static func validate(_ text: String?, of option: String) throws {
         guard let text else { return }
-        guard milliseconds(text) == nil else { return warnOfZone(text, of: option) }
+        guard milliseconds(text) == nil else { return try validateZone(text, of: option) }
         throw ValidationError(
             "\(option) `\(text)` is not a valid time: use the format 2026-12-24T18:00:00Z, or 2026-12-24T19:00:00+01:00"
         )

@@ -6,7 +6,8 @@ import StateMachine
 final class BackupHeaps {
     private let backupName: String
     private let staging: StagingFolder
-    private var chunks: [String: [Chunk]] = [:]
+    /// By bytes, since strings are equal even if their Unicode normalization differs.
+    private var chunks: [[UInt8]: [Chunk]] = [:]
     private var paths: [Chunk: String] = [:]
     private var missing: Set<Chunk> = []
     /// The first damage that was found.
@@ -32,7 +33,7 @@ final class BackupHeaps {
 
     /// `nil` if the heap can be read.
     func failure(of heap: String) -> ToolFailure? {
-        guard let chunks = chunks[heap] else {
+        guard let chunks = chunks[Array(heap.utf8)] else {
             return ToolFailure("\(backupName) has no heap \(ShownText.shown(heap))", ToolExit.keyAbsent)
         }
         guard !missing.isDisjoint(with: chunks) else { return nil }
@@ -42,7 +43,7 @@ final class BackupHeaps {
 
     func read(_ heap: String, _ take: ([UInt8]) throws -> Void) throws {
         if let failure = failure(of: heap) { throw failure }
-        for path in (chunks[heap] ?? []).compactMap({ paths[$0] }) {
+        for path in (chunks[Array(heap.utf8)] ?? []).compactMap({ paths[$0] }) {
             let source = try FileSource(path)
             while let piece = try source.next() { try take(piece) }
         }
@@ -52,7 +53,7 @@ final class BackupHeaps {
     /// - Returns: false if the state has none of them.
     private func find(_ heaps: [String], in state: StateMachine) -> Bool {
         let outline = SnapshotOutline(state)
-        for heap in heaps { chunks[heap] = outline.chunks(ofHeap: Array(heap.utf8)) }
+        for heap in heaps { chunks[Array(heap.utf8)] = outline.chunks(ofHeap: Array(heap.utf8)) }
         missing = Set(chunks.values.joined())
         return !chunks.isEmpty
     }

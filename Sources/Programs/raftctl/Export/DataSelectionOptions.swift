@@ -4,17 +4,34 @@ import Export
 
 /// `--prefix`, `--session` and `--only`.
 struct DataSelectionOptions: ParsableArguments {
-    enum Kind: String, ExpressibleByArgument, CaseIterable { case sessions, keys }
+    enum Kind: String { case sessions, keys, heaps }
+
+    /// Kinds, separated by commas.
+    struct Kinds: ExpressibleByArgument {
+        let all: [Kind]
+
+        init?(argument: String) {
+            let names: [Substring] = argument.split(separator: ",", omittingEmptySubsequences: false)
+            all = names.compactMap { Kind(rawValue: SavedText.trimmed(String($0))) }
+            guard all.count == names.count else { return nil }
+        }
+    }
 
     // Arrays, so that a repeated option is rejected instead of replacing the first.
-    @Option(help: ArgumentHelp("Only the session logs and keys whose names begin with this text.", valueName: "text"))
+    @Option(
+        help: ArgumentHelp(
+            "Only the session logs, keys and heaps whose names begin with this text, and the heaps that those logs name.",
+            valueName: "text"))
     var prefix: [String] = []
 
-    @Option(help: ArgumentHelp("Only the session log with exactly this name.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Only the session log with exactly this name, and the heaps that it names.", valueName: "name"))
     var session: [String] = []
 
-    @Option(help: ArgumentHelp("Only this kind of data.", valueName: "sessions|keys"))
-    var only: Kind?
+    @Option(
+        help: ArgumentHelp("Only these kinds of data, separated by commas: sessions, keys, heaps.", valueName: "kinds"))
+    var only: Kinds?
 
     /// The prefix or the name; `nil` without one.
     var name: String? { (prefix + session).first }
@@ -23,10 +40,13 @@ struct DataSelectionOptions: ParsableArguments {
         var selection = Selection()
         selection.prefix = Array((name ?? "").utf8)
         selection.isExact = !session.isEmpty
-        selection.includesSessions = only != .keys
-        selection.includesKeys = only != .sessions && session.isEmpty
+        selection.includesSessions = includes(.sessions)
+        selection.includesKeys = includes(.keys) && session.isEmpty
+        selection.includesHeaps = includes(.heaps)
         return selection
     }
+
+    private func includes(_ kind: Kind) -> Bool { only?.all.contains(kind) ?? true }
 
     func validate() throws {
         guard prefix.count + session.count <= 1 else { throw ValidationError("give one --prefix or one --session") }
@@ -34,8 +54,8 @@ struct DataSelectionOptions: ParsableArguments {
         guard name != "" else {
             throw ValidationError("--prefix and --session cannot be empty: omit them for all data")
         }
-        guard session.isEmpty || only != .keys else {
-            throw ValidationError("--session cannot be combined with --only keys")
+        guard session.isEmpty || includes(.sessions) else {
+            throw ValidationError("--session cannot be combined with an --only that lacks sessions")
         }
     }
 
@@ -50,7 +70,9 @@ struct DataSelectionOptions: ParsableArguments {
 
 extension Totals {
     var text: String {
-        "\(ShownText.count(sessions, "conversation")) with \(entries) \(entries == 1 ? "entry" : "entries"), and \(ShownText.count(keys, "key"))"
+        let logs = "\(ShownText.count(sessions, "conversation")) with \(entries) \(entries == 1 ? "entry" : "entries")"
+        let keys: String = ShownText.count(keys, "key")
+        return heaps == 0 ? "\(logs), and \(keys)" : "\(logs), \(keys) and \(ShownText.count(heaps, "heap"))"
     }
 
     var fields: JSONObject {
@@ -58,6 +80,7 @@ extension Totals {
         fields["conversations"] = JSONValue(sessions)
         fields["entries"] = JSONValue(entries)
         fields["keys"] = JSONValue(keys)
+        fields["heaps"] = JSONValue(heaps)
         return fields
     }
 }

@@ -6,10 +6,11 @@ import Export
 import Reactor
 import Replay
 
-/// `raftctl export`: writes conversations and keys as JSON Lines.
+/// `raftctl export`: writes conversations, keys and heaps as JSON Lines.
 struct ExportCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Writes conversations and keys as JSON Lines, from the cluster or a backup.",
+        commandName: "export",
+        abstract: "Writes conversations, keys and heaps as JSON Lines, from the cluster or a backup.",
         discussion: """
             Each session log is exported as of one revision. Of a damaged backup, the intact data is exported, and the \
             exit status is 1. Exit status 2 if nothing matches. See docs/operations/export.md.
@@ -23,7 +24,7 @@ struct ExportCommand: ClusterCommand {
     @Option(
         name: [.long, .customLong("repo")],
         help: ArgumentHelp(
-            "Read a backup instead of the cluster: a file, `-` for standard input, or the newest backup of a repository.",
+            "Read a backup instead of the cluster: a file, `-` for standard input, or a repository, by default at its latest moment.",
             valueName: "location"))
     var from: String?
 
@@ -72,16 +73,16 @@ struct ExportCommand: ClusterCommand {
                     throw ValidationError("a backup file has no log: add --live to continue with the cluster's")
                 }
             }
-            guard live || moment.goal != nil else {
-                return try export(try ExportedBackup(location, backup.selection), to: output)
+            guard live else {
+                let source = try ExportedBackup(location, backup.selection, at: moment.goal, memory: memory.budget)
+                return try export(source, to: output)
             }
-            guard live else { return try replay(from: location, live: nil, to: output) }
             try withClient(of: cluster.addresses()) { try replay(from: location, live: $0, to: output) }
         }
     }
 
-    private func replay(from location: BackupLocation, live client: ClusterClient?, to output: ExportFile) throws {
-        let selection: BackupSelection? = client == nil || backup.isGiven ? backup.selection : nil
+    private func replay(from location: BackupLocation, live client: ClusterClient, to output: ExportFile) throws {
+        let selection: BackupSelection? = backup.isGiven ? backup.selection : nil
         let source = try ReplaySource(
             location, selection: selection, from: moment.goal ?? .latest, live: client, memory: memory.budget)
         try export(.replayed(try ReplayedBackup(at: moment.goal ?? .latest, from: source)), to: output)
@@ -100,6 +101,7 @@ struct ExportCommand: ClusterCommand {
                 let export = ClusterExport(data.selection, of: client, to: $0)
                 try export.run()
                 try export.exportFiles(client.downloadFile)
+                try export.exportHeaps(client.downloadFile)
             }
         } catch let failure as ExportFailure where failure.isDenial {
             throw ToolFailure(
@@ -111,12 +113,19 @@ struct ExportCommand: ClusterCommand {
         let writer = ExportWriter(output)
         try read(writer)
         let advice = from == nil ? "" : ": check the name, or try an older backup (--before in a repository)"
-        if writer.isComplete {
-            try data.checkMatches(writer.totals.sessions + writer.totals.keys, in: source, advice: advice)
+        if writer.isComplete { try data.checkMatches(writer.totals.items, in: source, advice: advice) }
+        if writer.threadMarkers > 0, data.selection.includesSessions,
+            !data.selection.includes(session: Array("langgraph/".utf8))
+        {
+            writer.omit(
+                """
+                \(ShownText.count(writer.threadMarkers, "LangGraph thread")), since threads are session logs. Export \
+                --prefix langgraph/, or give --only keys
+                """)
         }
         try writer.finish()
         try output.finish()
-        if writer.threadMarkers > 0, !data.selection.includes(session: Array("langgraph/".utf8)) {
+        if writer.threadMarkers > 0, !data.selection.includesSessions {
             Console.complain(
                 """
                 warning: this export misses \(ShownText.count(writer.threadMarkers, "LangGraph thread")), since threads \
@@ -127,6 +136,8 @@ struct ExportCommand: ClusterCommand {
         fields["complete"] = .bool(writer.isComplete)
         let summary = cluster.output == .json ? JSONValue.object(fields).text : "exported \(writer.totals.text)"
         if file == "-" { Console.complain(summary) } else { Console.say(summary) }
-        guard writer.isComplete else { throw ToolFailure("the export is partial, but all that it contains is intact") }
+        guard !writer.isComplete else { return }
+        let remedy: String = writer.lacksHeaps ? ". To export without heaps, give --only sessions,keys" : ""
+        throw ToolFailure("the export is partial, but all that it contains is intact\(remedy)")
     }
 }

@@ -4,6 +4,7 @@ import Bytes
 import Console
 import Export
 import Raft
+import Replay
 import StateMachine
 
 /// The backup that `raftctl export --from` reads.
@@ -12,16 +13,18 @@ enum ExportedBackup {
     case stored(StoredBackup, Repository)
     case replayed(ReplayedBackup)
 
-    /// The newest selected backup, without the log.
-    init(_ location: BackupLocation, _ selection: BackupSelection) throws {
+    /// - Parameter goal: see ``RepositoryMoment``.
+    init(_ location: BackupLocation, _ selection: BackupSelection, at goal: ReplayGoal?, memory: MemoryBudget) throws {
         switch location {
         case .file(let path, let contents): self = .file(path, contents: contents)
         case .repository(let repository):
-            let (backup, inventory) = try repository.choose(selection)
-            Console.complain(
-                "reading backup \(backup.id.short), taken at \(UTCTime.text(milliseconds: backup.id.time))")
-            inventory?.mentionLog(after: backup)
-            self = .stored(backup, repository)
+            switch try RepositoryMoment(of: repository, selection, at: goal, memory: memory).source {
+            case .replayed(let backup): self = .replayed(backup)
+            case .backup(let backup):
+                Console.complain(
+                    "reading backup \(backup.id.short), taken at \(UTCTime.text(milliseconds: backup.id.time))")
+                self = .stored(backup, repository)
+            }
         }
     }
 
@@ -36,6 +39,7 @@ enum ExportedBackup {
     func export(_ selection: Selection, to writer: ExportWriter) throws {
         try withSnapshot { source, backup in
             var size: UInt64 = 0
+            let heaps: [HeapRecord]
             do {
                 let packs = try BackupPacks(of: self, snapshot: source, selection)
                 var export = SnapshotExport(selection, to: writer, load: packs.load)
@@ -48,12 +52,13 @@ enum ExportedBackup {
                         }
                         return piece
                     }, rewind: source.rewind)
+                heaps = export.heaps
             } catch let failure as SnapshotFailure {
                 throw ToolFailure("cannot read \(name): \(failure.reason). Check it with raftctl verify")
             }
-            guard !writer.files.isEmpty else { return }
+            guard !writer.files.isEmpty || !heaps.isEmpty else { return }
             try source.rewind()
-            try backup.exportFiles(to: writer)
+            try backup.export(writer.files, heaps, to: writer)
         }
     }
 
@@ -62,20 +67,31 @@ enum ExportedBackup {
         try BackupHeaps([heap], of: self).read(heap, output.write)
     }
 
-    private func exportFiles(to writer: ExportWriter) throws {
-        let heaps: BackupHeaps
+    private func export(_ files: [StoredFile], _ heaps: [HeapRecord], to writer: ExportWriter) throws {
+        func name(of heap: HeapRecord) -> String { String(decoding: heap.name, as: UTF8.self) }
+        let names: [String] = files.map(\.heap) + heaps.filter(\.hasContents).map(name)
+        var contents: BackupHeaps?
+        var damage: String?
         do {
-            heaps = try BackupHeaps(writer.files.map(\.heap), of: self)
+            if !names.isEmpty { contents = try BackupHeaps(names, of: self) }
         } catch let failure as ToolFailure {
-            return try writer.files.forEach { try writer.omit($0, because: failure.message) }
+            damage = failure.message
         } catch let failure as BackupFailure {
-            return try writer.files.forEach { try writer.omit($0, because: "\(failure)") }
+            damage = "\(failure)"
         }
-        for file in writer.files {
-            if let failure = heaps.failure(of: file.heap) {
-                try writer.omit(file, because: failure.message)
+        let read: HeapSource = { try contents?.read($0, $1) }
+        for file in files {
+            if let reason = damage ?? contents?.failure(of: file.heap)?.message {
+                try writer.omit(file, because: reason)
             } else {
-                try writer.add(file, from: heaps.read)
+                try writer.add(file, from: read)
+            }
+        }
+        for heap in heaps {
+            if heap.hasContents, let reason = damage ?? contents?.failure(of: name(of: heap))?.message {
+                writer.omit(heap, because: reason)
+            } else {
+                try writer.add(heap, from: read)
             }
         }
     }

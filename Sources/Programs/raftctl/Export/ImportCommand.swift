@@ -7,11 +7,11 @@ import Export
 /// `raftctl import`: writes an export to the cluster.
 struct ImportCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Writes conversations and keys from JSON Lines to the cluster.",
+        commandName: "import", abstract: "Writes conversations, keys and heaps from JSON Lines to the cluster.",
         discussion: """
             A file is checked before anything is written. Each session log appears whole or not at all, and an \
-            interrupted import can be run again. Exit status 2 if nothing matches, 3 if logs or keys exist with other \
-            contents. See docs/operations/export.md.
+            interrupted import can be run again. Exit status 2 if nothing matches, 3 if items exist with other \
+            contents. A partial export is imported, and the exit status is 1. See docs/operations/export.md.
             """)
 
     @Argument(help: "A file in the format of raftctl export; `-` for standard input.")
@@ -21,13 +21,14 @@ struct ImportCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Put this text before each name. It replaces the text of --prefix or --session.", valueName: "text"))
+            "Put this text before each name. It replaces the text of --prefix or --session. Steps follow their heaps to the new names.",
+            valueName: "text"))
     var toPrefix: String?
 
-    @Flag(help: "Replace session logs and keys that exist.")
+    @Flag(help: "Replace session logs, keys and heaps that exist.")
     var overwrite: Bool = false
 
-    @Flag(help: "Keep session logs and keys that exist with other contents, and succeed.")
+    @Flag(help: "Keep session logs, keys and heaps that exist with other contents, and succeed.")
     var skipExisting: Bool = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -42,15 +43,25 @@ struct ImportCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let source = try FileSource.open(file)
+        guard toPrefix != nil, !source.isAtStartOfFile else { return try load(source, into: client) }
+        // Steps precede their heaps, so it takes a first pass to know which of their names change.
+        let staging = try StagingFolder.temporary()
+        try withExtendedLifetime(staging) { try load(try FileSource(try staging.copy(source)), into: client) }
+    }
+
+    private func load(_ source: FileSource, into client: ClusterClient) throws {
+        var renamedHeaps: Set<[UInt8]> = []
         // A pipe is not read ahead: its writer could pause, and so delay records and errors.
         var concurrently: Concurrently?
         if source.isAtStartOfFile {
             concurrently = BackgroundThread.run
             var reader = reader(of: source, "checked")
             do { try reader.check() } catch { throw ToolFailure("nothing was imported from \(name): \(error)") }
+            renamedHeaps = reader.renamedHeaps
             try source.rewind()
         }
         var reader = reader(of: source, "read")
+        reader.renamedHeaps = renamedHeaps
         let job = Import(
             to: client, existing: overwrite ? .overwrite : skipExisting ? .skip : .report,
             runID: "import-\(Hex.encode(UInt64.random(in: 0 ... .max)))"
@@ -68,9 +79,11 @@ struct ImportCommand: ClusterCommand {
             throw error
         }
         let others = job.unchanged + job.differing + job.rejected
-        try data.checkMatches(job.imported.sessions + job.imported.keys + others, in: name)
-        report(job, isComplete: job.rejected == 0 && (job.differing == 0 || skipExisting))
-        if !reader.isComplete { Console.complain("\(name) is marked as a partial export: its source had more data") }
+        try data.checkMatches(job.imported.items + others, in: name)
+        report(job, isComplete: reader.isComplete && job.rejected == 0 && (job.differing == 0 || skipExisting))
+        guard reader.isComplete else {
+            throw ToolFailure("\(name) is marked as a partial export: its source had more data than was imported")
+        }
         guard job.rejected == 0 else {
             throw ToolFailure(
                 "the cluster rejected \(ShownText.count(job.rejected, "item")): fix the causes above, and run the import again"

@@ -16,7 +16,7 @@ struct ChangesCommand: ClusterCommand {
             docs/operations/runbook.md.
             """)
 
-    @Option(help: ArgumentHelp("A duration such as 2h, or a time such as 2026-12-24T18:00.", valueName: "time"))
+    @Option(help: ArgumentHelp("A duration such as 2h, or a time such as 2026-12-24T18:00Z.", valueName: "time"))
     var since: String = "1h"
 
     @OptionGroup var options: ChangeOptions
@@ -32,15 +32,15 @@ struct ChangesCommand: ClusterCommand {
     func validate() throws {
         guard let start else {
             throw ValidationError(
-                "--since `\(since)` is neither a duration such as 2h, nor a time such as 2026-12-24T18:00")
+                "--since `\(since)` is neither a duration such as 2h, nor a time such as 2026-12-24T18:00Z")
         }
+        try TimeArgument.validateZone(since, of: "--since")
         guard start <= Moment.unixMilliseconds else {
-            throw ValidationError("--since `\(since)` is in the future: the default zone is UTC")
+            throw ValidationError("--since `\(since)` is in the future")
         }
     }
 
     func run(on client: ClusterClient) throws {
-        TimeArgument.warnOfZone(since, of: "--since")
         let time: UInt64 = start ?? 0
         let list = ChangeList(options.filter, since: time)
         var gaps: [String] = []

@@ -53,9 +53,17 @@ final class ReplaySource {
         }
     }
 
+    /// Reads only a repository.
+    init(_ repository: Repository, _ inventory: Inventory, _ selection: BackupSelection, memory: MemoryBudget) {
+        self.memory = memory
+        self.selection = selection
+        live = nil
+        stored = (repository, inventory)
+    }
+
     var inventory: Inventory? { stored?.inventory }
     /// Oldest first.
-    private var backups: [StoredBackup] { inventory?.backups(among: selection, live: live?.head) ?? [] }
+    var backups: [StoredBackup] { inventory?.backups(among: selection, live: live?.head) ?? [] }
 
     /// The reason why ``start(before:until:)`` has found no backup.
     var lackOfBackups: String {

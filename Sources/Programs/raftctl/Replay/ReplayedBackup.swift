@@ -39,19 +39,27 @@ struct ReplayedBackup: RestoreSource {
         self.source = source
         reader = start.reader
         StandardIO.endProgress()
+        if goal == .latest { try checkIsLatest() }
         Console.complain("replayed the log to \(point)\(isVerified ? "" : "; no later state hash confirms the result")")
-        guard goal == .latest, let id, let shipped = source.inventory?.lastShipped(after: id) else { return }
-        if shipped.revision > point.revision {
-            Console.complain("warning: the log was shipped through \(shipped), but this repository lacks its end")
-        } else if point.revision == id.revision {
-            Console.complain(
-                "warning: this repository has no log after backup \(id.short), so any later writes are missing")
-        }
     }
 
     var point: RestorePoint { RestorePoint(state) }
-    /// The highest revision that the cluster is known to have used.
-    var highestIndex: LogIndex { max(state.lastApplied, source.inventory?.highestIndex ?? 0) }
+
+    /// Fails if the repository shows that the cluster has had later writes.
+    private func checkIsLatest() throws {
+        guard let id else { return }
+        if let newest = source.backups.last?.id, newest != id, newest.revision > point.revision {
+            throw ReplayFailure("backup \(newest.short) is damaged, and the log does not lead to it", last: point)
+        }
+        guard let shipped = source.inventory?.lastShipped(after: id) else { return }
+        guard shipped.revision <= point.revision else {
+            throw ReplayFailure(
+                "the log was shipped through \(shipped), but this repository lacks its end", last: point)
+        }
+        if point.revision == id.revision {
+            Console.complain("this repository has no log after backup \(id.short), so it has no later writes")
+        }
+    }
 
     func copyContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [String] {
         try copy(Set(SnapshotOutline(state).chunks()), body)
@@ -77,12 +85,4 @@ final class StateSource: ByteSource {
 
     func next() -> [UInt8]? { encoder.next() }
     func rewind() { encoder = SnapshotEncoder(state) }
-}
-
-extension Inventory {
-    /// Says if the log continues after a backup that is used without a replay.
-    func mentionLog(after backup: StoredBackup) {
-        guard let end = end(after: backup) else { return }
-        Console.complain("the repository can also restore the moments up to \(end): use --latest, --at or --revision")
-    }
 }

@@ -50,6 +50,9 @@ struct UndoReport {
                 ToolExit.compareFailed)
         }
         guard rows.isEmpty else { return nil }
+        guard accident.skippedQueueKeys.isEmpty else {
+            return ToolFailure("these revisions changed only job queues", ToolExit.keyAbsent)
+        }
         return ToolFailure(
             "these revisions deleted or overwrote no such conversation or key: see raftctl changes", ToolExit.keyAbsent)
     }
@@ -62,6 +65,7 @@ struct UndoReport {
             for label in Self.labels { document[label] = JSONValue(UInt64(count(label))) }
             document["items"] = .array(rows.map { .object($1.fields(of: $0)) })
             document["heaps"] = .array(heaps.map { .object($0.fields) })
+            document["skipped_queue_keys"] = JSONValue(UInt64(accident.skippedQueueKeys.count))
             document["dry_run"] = .bool(isDryRun)
             document["complete"] = .bool(isComplete)
             return Console.say(JSONValue.object(document).text)
@@ -80,6 +84,11 @@ struct UndoReport {
         Console.say(
             (["\(isDryRun ? "would restore" : "restored") \(conversations) and \(keys)"] + others).joined(
                 separator: "; "))
+        if !accident.skippedQueueKeys.isEmpty {
+            Console.complain(
+                "skipped \(ShownText.count(accident.skippedQueueKeys.count, "key")) of job queues, since finished jobs would run again. To restore a queue, give --prefix queues/NAME/"
+            )
+        }
         if count("deleted_again") > 0 {
             Console.complain("if a later delete was part of the accident, add its revision to the command")
         }

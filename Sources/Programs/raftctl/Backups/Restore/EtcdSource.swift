@@ -17,11 +17,20 @@ struct EtcdSource: RestoreSource {
     private let requiresTokens: Bool
 
     init(_ file: EtcdFile, options: ImportOptions, revisionBump: UInt64?) throws {
-        let settings: ImportSettings = options.settings(revisionBump: revisionBump)
+        var settings: ImportSettings = options.settings
         requiresTokens = settings.requiresTokens
         store = try file.withDatabase { database in
             try Self.check(database, in: file, options)
-            if revisionBump == nil { try Self.checkIsCurrent(database, in: file) }
+            settings.revisionBump = Int64(revisionBump ?? 0)
+            // A dry run checks the history too, since the import of the member's db will keep it.
+            if revisionBump ?? 0 == 0, try !Self.isCurrent(database, in: file, isVouchedFor: revisionBump == 0),
+                !options.dryRun
+            {
+                settings.revisionBump = Int64(SuccessorCluster.defaultRevisionBump)
+                Console.complain(
+                    "etcd may have accepted later writes, so the revision is raised, and watchers must read their keys again. If it has not, --bump-revision 0 keeps the history"
+                )
+            }
             do {
                 return try ImportedStore(database, settings: settings)
             } catch ImportFailure.obstacles(let obstacles) {
@@ -96,31 +105,38 @@ struct EtcdSource: RestoreSource {
                 --authentication on to reject all clients until you create tokens, or --authentication off to allow unauthenticated access
                 """)
         }
+        if database.hasClientTLS, options.authentication == nil {
+            throw ToolFailure(
+                """
+                \(file.path) is of an etcd that serves clients over TLS, and does not show whether they need certificates. \
+                Give --authentication on to reject all clients until you create tokens, or --authentication off to allow unauthenticated access
+                """)
+        }
         if database.hasSpaceAlarm { Console.complain("warning: etcd's NOSPACE alarm is not imported") }
     }
 
-    /// Fails if the file is known to lack writes, whose revisions would be used a second time.
-    private static func checkIsCurrent(_ database: EtcdDatabase, in file: EtcdFile) throws {
+    /// False if nothing shows whether the file has all writes. The revisions of lost ones must not be used again.
+    /// - Parameter isVouchedFor: true if the user says that it has them.
+    /// - Throws: if it lacks some, or seems to.
+    private static func isCurrent(_ database: EtcdDatabase, in file: EtcdFile, isVouchedFor: Bool) throws -> Bool {
         let remedy: String =
             "Start etcd and stop it with SIGTERM, use another member's db, or accept the loss with --bump-revision 1000000000"
         if database.file.hasDamagedMeta {
             throw ToolFailure("\(file.path) has a corrupt meta page, and may lack etcd's last writes. \(remedy)")
         }
-        guard let log = try file.writeAheadLog(after: database.appliedIndex) else {
-            let risk: String = file.isSnapshot ? "accepted a write after this snapshot" : "was not stopped with SIGTERM"
-            return Console.complain("note: if etcd \(risk), import with --bump-revision, or watchers can miss changes")
-        }
+        guard let log = try file.writeAheadLog(after: database.appliedIndex) else { return isVouchedFor }
         let missing: String = "\(ShownText.count(log.missingWriteCount, "write request")) of etcd's WAL"
         if log.hasCommittedWrites, database.isAppliedIndexExact {
             throw ToolFailure("\(file.path) lacks \(missing): etcd did not stop cleanly. \(remedy)")
         }
-        if log.missingWriteCount > 0 {
-            Console.complain(
+        guard log.missingWriteCount == 0 || isVouchedFor else {
+            throw ToolFailure(
                 """
-                warning: \(file.path) may lack \(missing). If etcd was stopped with SIGTERM, this member has \
-                acknowledged no change for them. If it crashed or was killed, discard this import. \(remedy)
+                \(file.path) may lack \(missing). If etcd was stopped with SIGTERM, this member has acknowledged no \
+                change for them: give --bump-revision 0. If it crashed or was killed: \(remedy)
                 """)
         }
+        return true
     }
 
     private static func list<Item>(_ items: [Item], _ describe: (Item) -> String) {

@@ -10,7 +10,7 @@ struct ImportOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Whether clients need a token. Required if etcd has authentication enabled; its users are not imported.",
+            "Whether clients need a token. Required if etcd has authentication enabled or serves clients over TLS; its users are not imported.",
             valueName: "on|off"))
     var authentication: Authentication?
 
@@ -38,13 +38,12 @@ struct ImportOptions: ParsableArguments {
         }
     }
 
-    func settings(revisionBump: UInt64?) -> ImportSettings {
+    var settings: ImportSettings {
         var settings: ImportSettings = ImportSettings()
         if let maxHistorySize { settings.maximumHistorySize = maxHistorySize.bytes }
         // The limit of a request to etcd's API. A larger pair could never be written again.
         settings.maximumPairSize = (maxValueSize?.bytes ?? 1 << 20) * 3 / 2
         settings.maximumStateSize = maxStateSize?.bytes ?? Int(MemoryLimit.available / 4)
-        settings.revisionBump = Int64(revisionBump ?? 0)
         settings.requiresTokens = authentication == .on
         return settings
     }

@@ -15,8 +15,9 @@ struct RestoreCommand: ParsableCommand {
         commandName: "restore", abstract: "Creates the data directory of a new cluster's first node from a backup.",
         usage: "raftctl restore <file> <dir> [<options>]\nraftctl restore --repo <location> <dir> [<options>]",
         discussion: """
-            From a repository, restores the newest backup that matches the options. With --latest, --at or --revision, it also \
-            replays the log of raftctl backup --follow. Restore on one machine only, and \
+            From a repository, restores the newest backup, and replays the log of raftctl backup --follow. --at and \
+            --revision choose an earlier moment, and --backup and --before a backup without its log. The tokens are always \
+            the repository's newest. Restore on one machine only, and \
             start raftd there on DIR with the same --node-id and --advertise-addr. Start the other nodes with --join \
             and empty data directories: restoring on each node would create separate clusters. Nodes of the old \
             cluster cannot rejoin.
@@ -26,7 +27,7 @@ struct RestoreCommand: ParsableCommand {
             """)
 
     /// Keeps revisions far below 2^53, which JavaScript clients need.
-    private static let revisionBumps: ClosedRange<UInt64> = 1...1_000_000_000_000
+    private static let revisionBumps: ClosedRange<UInt64> = 0...1_000_000_000_000
 
     @Argument(
         help: ArgumentHelp(
@@ -44,13 +45,13 @@ struct RestoreCommand: ParsableCommand {
 
     @Flag(
         help:
-            "Restore even if contents of heaps or archived entries are missing or corrupt. They are unreadable until they are rewritten."
+            "Restore even if contents of heaps or archived entries are corrupt or not in the backup. They are unreadable until they are rewritten."
     )
     var allowMissingContents: Bool = false
 
     @Option(
         help: ArgumentHelp(
-            "Continue this far above the last revision in the backup or its log. It must exceed the number of writes since the backup, or watchers can miss changes. By default 1,000,000,000, but none for an etcd file.",
+            "Continue at least this far above the last revision in the backup or its log. By default, revisions continue at the microseconds since 2026. For an etcd file the default is 1,000,000,000, unless its WAL shows that it has all writes; give 0 if you know that it has.",
             valueName: "n"))
     var bumpRevision: UInt64?
 
@@ -89,7 +90,7 @@ struct RestoreCommand: ParsableCommand {
             throw ValidationError("give --advertise-addr host:port, or --cluster-port for \(nodeID):port")
         }
         guard RestoreCommand.revisionBumps.contains(bumpRevision ?? 1) else {
-            throw ValidationError("--bump-revision must be 1 to \(RestoreCommand.revisionBumps.upperBound)")
+            throw ValidationError("--bump-revision must be 0 to \(RestoreCommand.revisionBumps.upperBound)")
         }
     }
 
@@ -111,21 +112,32 @@ struct RestoreCommand: ParsableCommand {
                     "\(paths.count == 2 ? paths[0] : "a repository") is not a regular file in etcd's format, which --dry-run, --authentication and the size limits require"
                 )
             }
-            let source: any RestoreSource = try openSource()
-            let cluster = SuccessorCluster(
-                of: nodeID, at: address, continuing: source.state,
-                after: LogPosition(index: source.highestIndex, term: source.state.position.term),
-                revisionBump: bumpRevision ?? SuccessorCluster.defaultRevisionBump)
-            report(cluster, source, loss: try write(cluster, from: source))
+            try restore()
         }
+    }
+
+    private func restore() throws {
+        let (source, stored) = try openSource()
+        var state: StateMachine = source.state
+        var last: LogIndex = state.lastApplied
+        if let stored {
+            last = stored.inventory.backups.reduce(max(last, stored.inventory.highestIndex)) { max($0, $1.id.revision) }
+            if let tokens = try stored.laterTokens(than: source) {
+                state.adopt(tokens)
+                last = max(last, tokens.lastIndex)
+            }
+        }
+        let cluster = SuccessorCluster(
+            of: nodeID, at: address, continuing: state, after: LogPosition(index: last, term: state.position.term),
+            revisionBump: bumpRevision.map { max($0, 1) })
+        report(cluster, source, loss: try write(cluster, from: source))
     }
 
     private func importEtcd(_ file: EtcdFile) throws {
         let source: EtcdSource = try EtcdSource(file, options: importing, revisionBump: bumpRevision)
         guard !importing.dryRun else { return source.report(nil, as: output) }
         let cluster: SuccessorCluster = SuccessorCluster(
-            of: nodeID, at: address, continuing: source.state, after: source.state.position, revisionBump: 1,
-            keepsEtcdHistory: true)
+            of: nodeID, at: address, continuing: source.state, after: source.state.position, keepsEtcdHistory: true)
         _ = try write(cluster, from: source)
         source.report((path, cluster.clusterID, nodeID, address), as: output)
     }
@@ -136,23 +148,18 @@ struct RestoreCommand: ParsableCommand {
         }
     }
 
-    private func openSource() throws -> any RestoreSource {
+    private func openSource() throws -> (any RestoreSource, RepositoryMoment?) {
         guard paths.count == 1 else {
             let file = try BackupFile(paths[0], contents: contents)
             guard !file.needsFolder || allowMissingContents else { throw file.folderFailure }
-            return file
+            return (file, nil)
         }
         let repository: Repository = try repository.open()
-        if let goal = moment.goal {
-            let source = try ReplaySource(
-                .repository(repository), selection: selection.selection, from: goal, live: nil, memory: memory.budget)
-            return try ReplayedBackup(at: goal, from: source)
+        let stored = try RepositoryMoment(of: repository, selection.selection, at: moment.goal, memory: memory.budget)
+        return switch stored.source {
+        case .replayed(let replayed): (replayed, stored)
+        case .backup(let backup): (try RepositoryBackup(backup, in: repository, salvages: allowMissingContents), stored)
         }
-        let (chosen, inventory) = try repository.choose(selection.selection)
-        var backup = try RepositoryBackup(chosen, in: repository, salvages: allowMissingContents)
-        backup.shippedIndex = inventory?.highestIndex ?? 0
-        inventory?.mentionLog(after: chosen)
-        return backup
     }
 
     /// After a failure only the empty directory `unfinished` remains.
@@ -190,7 +197,12 @@ struct RestoreCommand: ParsableCommand {
         for line in damage.prefix(10) { Console.complain(line) }
         if damage.count > 10 { Console.complain("and \(damage.count - 10) more: list them with raftctl verify") }
         let loss = outline.loss(of: missing)
-        guard allowMissingContents || damage.isEmpty && (missing.isEmpty || !source.suppliesContents) else {
+        guard allowMissingContents || missing.isEmpty || source.suppliesContents else {
+            throw ToolFailure(
+                "nothing was restored: the backup was saved without \(ShownText.loss(loss)). Give --contents DIR or a complete backup, or restore the rest with --allow-missing-contents"
+            )
+        }
+        guard allowMissingContents || damage.isEmpty && missing.isEmpty else {
             let lack = missing.isEmpty ? "" : " and lacks \(ShownText.loss(loss))"
             throw ToolFailure(
                 "nothing was restored: the backup is damaged\(lack). Use another backup, or restore what is intact with --allow-missing-contents"
@@ -210,10 +222,11 @@ struct RestoreCommand: ParsableCommand {
     private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, loss: ContentsLoss) {
         let backup: StateMachine = source.state
         let conversations: Int = SnapshotOutline(backup).sessionCount
+        let replayed: RestorePoint? = (source as? ReplayedBackup)?.point
         switch output {
         case .table:
             if let id = source.id {
-                let log: String = moment.goal == nil ? "" : ", and the log up to \(RestorePoint(backup))"
+                let log: String = replayed.map { ", and the log up to \($0)" } ?? ""
                 Console.say("restored backup \(id.short) taken at \(UTCTime.text(milliseconds: id.time))\(log)")
             }
             Console.say(
@@ -243,7 +256,7 @@ struct RestoreCommand: ParsableCommand {
             object.add(loss)
             object["conversations"] = JSONValue(UInt64(conversations))
             object["source"] = source.id.map { .object($0.fields) }
-            object["replayed_to"] = moment.goal.map { _ in RestorePoint(backup).document }
+            object["replayed_to"] = replayed?.document
             Console.say(JSONValue.object(object).text)
         }
     }
