@@ -54,10 +54,6 @@ final class HTTP2Exchange: Responder {
 
     func setInputEndHook(_: RequestID, _: @escaping () -> Void) {}
 
-    func confirmClient(then confirmed: @escaping () -> Void) {
-        if isConnected, !session.hasClientClosed { confirmed() }
-    }
-
     // MARK: The request
 
     /// Handles the head, or rejects the request with `overload`.
