@@ -5,6 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
+from typing import Any
 
 from google.adk.events import Event
 from google.adk.memory.base_memory_service import BaseMemoryService, SearchMemoryResponse
@@ -19,7 +20,7 @@ from .._errors import SessionChanged
 from .._operations.fence import Fence
 from .._operations.log import Log
 from .._operations.steps import Retries, Steps, answer_to
-from .._session_writes import Write, WriteResult, messages_of
+from .._session_writes import Message, Write, WriteResult
 from . import _keywords, _memory_cache, _memory_log, _state
 from ._limits import with_advice
 from ._memory_cache import Copy
@@ -99,7 +100,20 @@ def _planned(copy: Copy, plan: Callable[[list[Record]], Change]) -> Write | None
     if not records:
         return None
     truncate = copy.indexes[kept] if kept < len(copy.records) else None
-    return Write(truncate, messages_of("events", list(map(_memory_log.expanded, records))))
+    return Write(truncate, _Messages(records))
+
+
+class _Messages(Sequence[Message]):
+    """Expands each record when it is sent, since a deletion may rewrite the whole log."""
+
+    def __init__(self, records: list[Record]):
+        self._records = records
+
+    def __len__(self) -> int:
+        return len(self._records)
+
+    def __getitem__(self, position: Any) -> Any:
+        return Message(_memory_log.expanded(self._records[position]))
 
 
 def _search(log: list[Record], query: str) -> SearchMemoryResponse:

@@ -13,11 +13,13 @@ from .._async.transport import AsyncTransport
 from .._cache import Cache
 from .._conversations.history import FIELDS
 from .._operations.steps import Retries
-from .._session_views import PAGE_ENTRIES, View
+from .._session_views import View
 from .._sessions import data_of, is_message
 from ._memory_log import Record, compact
 
 CACHE_BYTES = 128 * 1024 * 1024
+PAGE_ENTRIES = 250
+"""The objects of a larger page would live long enough to cause a full garbage collection."""
 RECORD_BYTES = 600
 """The approximate memory of a record without its content."""
 

@@ -40,8 +40,10 @@ def record_of(event: Event, session_id: str | None) -> Record:
 def compact(stored: Record) -> Record:
     if "content" not in stored:
         return stored
-    text = " ".join(part.get("text", "") for part in stored["content"]["parts"])
-    return stored | {"content": _json.dumps(stored["content"]), "text": text}
+    # Not a copy of `stored`, which the collector would go on tracking.
+    record = {name: _json.dumps(value) if name == "content" else value for name, value in stored.items()}
+    record["text"] = " ".join(part.get("text", "") for part in stored["content"]["parts"])
+    return record
 
 
 def expanded(record: Record) -> Record:
