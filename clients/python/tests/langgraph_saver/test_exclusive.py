@@ -11,7 +11,7 @@ import pytest
 from langgraph.func import entrypoint, task
 from langgraph.graph import START, StateGraph
 from langgraph.types import Command, Send
-from raftd import AsyncClient, Conflict
+from raftd import AsyncClient, Client, Conflict
 from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient
@@ -206,3 +206,17 @@ def test_a_caller_may_resume_as_soon_as_it_sees_the_interrupt(is_nested, urls, m
                             assert (await resumed)["log"][-2:] == ["yes", "sent"]
 
     asyncio.run(approve())
+
+
+def test_a_wrapper_may_mirror_a_thread_to_another_cluster(urls):
+    class Mirrored(RaftdSaver):
+        def put(self, *arguments):
+            mirror.put(*arguments)
+            return super().put(*arguments)
+
+    with Client(*urls, timeout=50) as client:
+        mirror = RaftdSaver(client)
+        graph = chain(Mirrored(MemoryClient()), "a")
+        for _ in range(2):
+            graph.invoke({"log": []}, on("mirrored"))
+        assert mirror.get(on("mirrored"))["channel_values"]["log"] == ["a", "a"]

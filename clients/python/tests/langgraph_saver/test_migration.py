@@ -2,10 +2,12 @@
 
 import asyncio
 from contextlib import suppress
+from functools import partial
 
 import pytest
+from langgraph.checkpoint.base import empty_checkpoint
 from langgraph.types import Command
-from raftd import RaftdError
+from raftd import Conflict, RaftdError
 from raftd.langgraph import RaftdSaver
 
 from . import test_released
@@ -168,3 +170,48 @@ def test_a_log_without_its_marker_is_read_and_marked_again():
     assert latest(saver := RaftdSaver(client), config()) == "kept"
     put(saver, config(checkpoint="1"), "2")
     assert MARKER in client.entries
+
+
+@pytest.mark.parametrize("exclusive", [False, True])
+def test_a_run_of_release_0_11_continues_across_a_migration(exclusive):
+    client = MemoryClient()
+
+    def migrate(_):
+        assert RaftdSaver(client).migrate() == 1
+
+    graph = chain(on_keys(client, exclusive=exclusive), "a", migrate, "b")
+    graph.invoke({"log": []}, on() | {"max_concurrency": 1}, durability="sync")
+    assert is_migrated(client) and RaftdSaver(client).get(on())["channel_values"]["log"] == ["a", "b"]
+
+
+@pytest.mark.parametrize("is_new", [False, True])
+def test_a_turn_of_release_0_11_at_each_moment_of_a_first_write(is_new):
+    def turn(saver, line):
+        with suppress(Conflict):
+            return chain(saver, line).invoke({"log": []}, on() | {"max_concurrency": 1}, durability="exit")
+
+    source = MemoryClient()
+    if not is_new:
+        turn(on_keys(source), "first")
+    for calls in range(200):
+        client = MemoryClient(source.entries)
+        ran = client.interpose(calls, partial(put_line, on_keys(client), "old"))
+        succeeded = turn(RaftdSaver(client), "new")
+        if not ran:
+            break
+        log = turn(RaftdSaver(client), "last")["log"]
+        assert (("old" in log), ("new" in log), is_migrated(client)) == (ran[0], bool(succeeded), True), calls
+        assert is_new or log[0] == "first"
+    assert 3 < calls < 199
+
+
+def put_line(saver, line):
+    """Returns False if a migration in progress has made it give up."""
+    with suppress(released("0.11").Conflict):
+        saved = saver.get_tuple(on())
+        old = saved.checkpoint if saved else empty_checkpoint()
+        log = [*old["channel_values"].get("log", []), line]
+        versions = old["channel_versions"] | {"log": saver.get_next_version(old["channel_versions"].get("log"))}
+        new = old | {"id": empty_checkpoint()["id"], "channel_values": {"log": log}, "channel_versions": versions}
+        return bool(saver.put(saved.config if saved else config(), new, {"step": 0}, versions))
+    return False

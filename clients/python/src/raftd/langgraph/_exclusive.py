@@ -12,10 +12,10 @@ from typing import NamedTuple
 from langchain_core.runnables import RunnableConfig
 
 from .. import Conflict
+from .._access import Access
 from ._internals import is_nested
 from ._keys import Address
 
-NOTE = "__raftd_run"
 COMPLETED = {"callbacks", "metadata", "recursion_limit", "tags"}
 """What LangGraph adds when it copies a config for a run. `get_state` reads with the caller's own, which stays as is."""
 
@@ -30,24 +30,29 @@ class Run(NamedTuple):
     """The number in the log's writer when the run read. On keys, the revision of the writer key. 0: none."""
 
     @classmethod
-    def of(cls, config: RunnableConfig) -> "Run | None":
+    def of(cls, config: RunnableConfig, access: Access) -> "Run | None":
         """The run that has read this thread with this config."""
-        note = (config.get("metadata") or {}).get(NOTE)
+        note = (config.get("metadata") or {}).get(_note_name(access))
         run = cls(*json.loads(note)) if note else None
         return run if run and run.thread == Address.of_config(config).thread else None
 
 
-def begins_run(config: RunnableConfig) -> bool:
+def begins_run(config: RunnableConfig, access: Access) -> bool:
     """Whether a read with this config is the first of a run. A subgraph belongs to the graph that has called it."""
-    outer = Run.of(config)
+    outer = Run.of(config, access)
     is_own = outer is None or outer.namespace == Address.of_config(config).namespace
     return config.keys() >= COMPLETED and is_own and not is_nested(config)
 
 
-def note(config: RunnableConfig, seen: int) -> None:
+def note(config: RunnableConfig, access: Access, seen: int) -> None:
     """Notes a new run in its config."""
     address = Address.of_config(config)
-    config["metadata"][NOTE] = json.dumps(Run(token_hex(8), address.thread, address.namespace, seen))
+    config["metadata"][_note_name(access)] = json.dumps(Run(token_hex(8), address.thread, address.namespace, seen))
+
+
+def _note_name(access: Access) -> str:
+    """Each client has its own, since a wrapper may pass one config to the savers of two clusters."""
+    return f"__raftd_run_{id(access):x}"
 
 
 def conflict(thread: str) -> Conflict:

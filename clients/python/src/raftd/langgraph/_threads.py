@@ -78,7 +78,7 @@ class Threads:
     def get(self, serde: SerializerProtocol, config: RunnableConfig) -> Steps[CheckpointTuple | None]:
         address = Address.of_config(config)
         renewal = self._expiry if self.reads_renew else None
-        is_run = begins_run(config)
+        is_run = begins_run(config, self.access)
 
         def on_keys() -> Steps[CheckpointTuple | None]:
             if is_run:
@@ -205,7 +205,7 @@ class Threads:
         if log.is_foreign:
             raise ForeignLog.of(log.thread)
         if self.is_exclusive:
-            note(config, seen)
+            note(config, self.access, seen)
 
     def _writer(self, serde: SerializerProtocol, lease: Hashable, config: RunnableConfig) -> Writer:
         place = Address.of_config(config)
@@ -217,7 +217,7 @@ class Threads:
             self.is_exclusive,
             is_graph=config.keys() >= COMPLETED,
             is_nested=is_nested(config),
-            run=Run.of(config) if self.is_exclusive else None,
+            run=Run.of(config, self.access) if self.is_exclusive else None,
             revisited=self._revisited,
             expiry=self._expiry,
             lease=lease,
