@@ -68,7 +68,7 @@ extension RaftctlCommand {
         }
         do {
             var command = try parse(words)
-            let repeated: [String] = RepeatedOptions.warnings(in: words.map(ByteArgument.text), of: type(of: command))
+            let repeated: [String] = RepeatedOptions.errors(in: words.map(ByteArgument.text), of: type(of: command))
             guard repeated.isEmpty else { throw ValidationError(repeated.joined(separator: "; ")) }
             try command.run()
         } catch {

@@ -1,4 +1,4 @@
-"""An option that takes one value and gets several keeps the last, with a warning."""
+"""An option that takes one value and gets several is rejected."""
 
 import json
 import re
@@ -8,7 +8,7 @@ import pytest
 from testbed.support.commands import output_of, run
 
 
-def warned(output):
+def rejected(output):
     return re.findall(r"(-[-a-z ]+) is given \d+ times", output)
 
 
@@ -27,14 +27,12 @@ def warned(output):
 def test_raftctl_rejects_them(programs, node, line, names):
     endpoints = ["--endpoints", node.url, "--endpoints", f"{node.url}/"]
     done = subprocess.run([programs.raftctl, *endpoints, *line.split()], capture_output=True, text=True, timeout=90)
-    assert (done.returncode, warned(done.stderr), warned(done.stdout)) == (64 if names else 0, names, []), done.stderr
+    assert (done.returncode, rejected(done.stderr), rejected(done.stdout)) == (64 if names else 0, names, []), done.stderr
 
 
-def test_a_node_logs_a_second_configuration_file(started_node, tmp_path):
-    (tmp_path / "last.json").write_text("{}")
-    node = started_node("--config=missing.json", f"--config={tmp_path}/last.json")
-    node.stop()
-    assert warned(node.log.read_text()) == ["--config"]
+def test_a_node_rejects_a_second_configuration_file(programs, tmp_path):
+    status, output = run(programs.raftd, "--data-dir", tmp_path / "data", "--config=first.json", "--config=last.json")
+    assert (status, rejected(output)) == (64, ["--config"]) and not (tmp_path / "data").exists()
 
 
 def test_the_check_reports_exactly_the_flags_that_lose_a_value(programs, tmp_path, random):
@@ -47,21 +45,21 @@ def test_the_check_reports_exactly_the_flags_that_lose_a_value(programs, tmp_pat
     for _ in range(5):
         given = [(name, random.choice(values[name])) for name in random.choices(list(values), k=7)]
         words = [word for pair in given for word in random.choice([pair, ["=".join(pair)]])]
-        output = output_of(programs.raftd, "--check-config", "--data-dir", tmp_path, *words)
+        status, output = run(programs.raftd, "--check-config", "--data-dir", tmp_path, *words)
         lost = {name for name, value in given if value != dict(given)[name]} - {"--allowed-hosts"}
-        assert sorted(warned(output)) == sorted(lost), words
+        assert (status, sorted(rejected(output))) == (64 if lost else 0, sorted(lost)), words
 
 
 @pytest.mark.parametrize("command", [["--check-config"], ["recover", "--force-single"]])
 def test_an_alias_is_the_same_flag(programs, tmp_path, command):
     words = ["--session-db-path", tmp_path / "first", "--data-dir", tmp_path / "last"]
     output = run(programs.raftd, *command, *words).output
-    assert warned(output) == ["--data-dir or --session-db-path"] and f"{tmp_path}/last" in output
+    assert rejected(output) == ["--data-dir or --session-db-path"]
 
 
 def test_repo_is_an_alias_of_from(programs, tmp_path):
     output = run(programs.raftctl, "export", "--from=first", "--repo=last", "out", cwd=tmp_path).output
-    assert warned(output) == ["--from or --repo"], output
+    assert rejected(output) == ["--from or --repo"], output
 
 
 def aliases(command):

@@ -94,6 +94,16 @@ def test_data_survives_a_reboot(machine, flags, name):
     assert (machine.old_root / name).is_symlink()
 
 
+def test_a_restore_into_the_default_survives_a_reboot(machine, programs, node):
+    assert api(node).put("order", "paid").status == 201
+    assert run(programs.raftctl, "backup", machine.home / "backup", "--endpoints", node.url).status == 0
+    member = machine.node()
+    target = [DEFAULT, "--node-id=node1", f"--advertise-addr={member.cluster_address}"]
+    assert machine.run("/mnt/raftctl", "restore", "/srv/backup", *target).status == 0
+    machine.reboot()
+    expect_stored(member)
+
+
 @pytest.mark.parametrize("mounted", ["", "cluster-node1"])
 def test_a_mount_point_is_used_in_place(machine, mounted):
     (volume := machine.home / "volume").mkdir()

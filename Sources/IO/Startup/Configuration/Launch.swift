@@ -40,9 +40,8 @@ extension Options {
             }
             return .print(command.fullMessage(for: error, columns: 100))
         }
-        if let repeated = RepeatedOptions.warnings(in: words, of: command).first {
-            return .refuse(StartFailure(repeated, status: .usage))
-        }
+        let repeated: [String] = RepeatedOptions.errors(in: words, of: command)
+        guard repeated.isEmpty else { return .refuse(StartFailure(repeated.joined(separator: "; "), status: .usage)) }
         do throws(StartFailure) {
             let given: [FlagName: String] = FlagName.allCases.reduce(into: [:]) { $0[$1] = flags.given($1) }
             return try flags.launch(Settings(commandLine: given, surroundings))

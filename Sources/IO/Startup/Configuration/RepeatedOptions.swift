@@ -8,9 +8,9 @@ public enum RepeatedOptions {
         "--data-dir": "--session-db-path", "--repo": "--from", "-o": "--output",
     ]
 
-    /// One warning for each such option. It omits the values, since a repository's address may contain a secret.
+    /// One error message for each such option. It omits the values, since a repository's address may contain a secret.
     /// - Parameter words: a command line that the parser has accepted for `command`.
-    public static func warnings(in words: [String], of command: any ParsableCommand.Type) -> [String] {
+    public static func errors(in words: [String], of command: any ParsableCommand.Type) -> [String] {
         let given: [(name: String, value: String)] = options(in: words)
         // Reading the command's definitions takes milliseconds, which an ordinary command line is spared.
         guard Set(given.map { aliases[$0.name] ?? $0.name }).count < given.count else { return [] }

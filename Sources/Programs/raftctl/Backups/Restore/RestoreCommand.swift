@@ -6,6 +6,7 @@ import Glibc
 import HTTP
 import Raft
 import Replay
+import Startup
 import StateMachine
 import Storage
 
@@ -95,7 +96,15 @@ struct RestoreCommand: ParsableCommand {
     }
 
     private var address: String { advertiseAddr ?? clusterPort.map { "\(nodeID):\($0)" } ?? "" }
-    private var dir: String { StandardIO.resolved(paths[paths.count - 1]) }
+    /// The folder in which a node with that `--data-dir` looks for its directory.
+    private var dir: String {
+        let given: String = StandardIO.resolved(paths[paths.count - 1])
+        let root: DataRoot = DataRoot(given)
+        let name: String = NodeDirectory.name(memberID: nodeID)
+        // discarded: the node reports why it cannot use its home directory
+        guard root.isDefault, let found = try? root.find(name), found.hasSuffix("/\(name)") else { return given }
+        return PrivateFolder.parent(of: found)
+    }
     private var unfinished: String { "\(dir)/\(NodeDirectory.restoringPrefix)\(nodeID)" }
     private var path: String { "\(dir)/\(NodeDirectory.name(memberID: nodeID))" }
 
