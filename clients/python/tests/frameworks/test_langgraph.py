@@ -19,8 +19,8 @@ def test_former_modules_can_still_be_imported(name: str) -> None:
     check_former_module(name, raftd.langgraph)
 
 
-def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:
-    token = closed.token("create", "graphs", "--write=kv/langgraph/*")
+def test_langgraph_needs_only_its_own_prefix(closed: Closed) -> None:
+    token = closed.token("create", "graphs", "--write=kv/langgraph/*,sessions/langgraph/*")
     with Client(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
         saver, store = RaftdSaver(client, part_size=1000), RaftdStore(client)
         put(saver, config(), "1", "in parts" * 1000)
