@@ -18,7 +18,7 @@ from agents import (
 from agents.testing import ScriptedModel, assistant_message, function_call
 from raftd import AsyncReply
 from raftd.openai_agents import decide, pending_approvals, save_paused
-from replies import crash, shown
+from replies import crash, shown, until_text
 
 from .test_openai_replies import Desk
 from .test_replies import with_node
@@ -103,7 +103,7 @@ def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
         async def stream_response(self, *arguments, **options):
             async for event in super().stream_response(*arguments, **options):
                 yield event
-                if event.type == "response.output_text.done":
+                if event.type == "response.output_item.done" and event.item.type == "function_call":
                     has_answered.set()
 
     async def check(*_):
@@ -114,11 +114,15 @@ def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
 
     async def test(client):
         desk = Desk(client)
-        desk.agent.model = Model([says("4111.")])
+
+        async def mail(input: str) -> None:
+            await until_text(desk.reply, "4111.")
+
+        desk.agent.model, desk.agent.tools = Model([says("4111.", "mail"), says("Sent.")]), [function_tool(mail)]
         desk.agent.input_guardrails = [InputGuardrail(check)]
         with suppress(InputGuardrailTripwireTriggered):
             await desk.ask("Go")
-        assert "".join(written) == ("" if is_blocked else "4111.")
+        assert "".join(written) == ("" if is_blocked else "4111.\n\nSent.")
 
     has_answered = asyncio.Event()
     with_node(node, test)

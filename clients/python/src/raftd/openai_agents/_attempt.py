@@ -58,6 +58,7 @@ class Attempt(RunHooks[Any]):
     ):
         self._run = run
         self._guardrails = guardrails
+        self._events = Events(run, guardrails)
         self._store = store
         self._calls = calls
         self._progress = progress
@@ -92,9 +93,7 @@ class Attempt(RunHooks[Any]):
         self._responses = len(self._result.raw_responses)
         self._store.held._job_append = self._append
         try:
-            await Events(self._run, self._guardrails).forward(
-                self._result, None if isinstance(input, RunState) else agent
-            )
+            await self._events.forward(self._result, None if isinstance(input, RunState) else agent)
             await self._end_run()
         except (InputGuardrailTripwireTriggered, OutputGuardrailTripwireTriggered):
             await self._run.reconcile(self._guardrails.before_verdict(self._progress.shown))
@@ -142,6 +141,7 @@ class Attempt(RunHooks[Any]):
         await self._hooks.on_llm_end(context, agent, response)
 
     async def on_tool_start(self, context: Any, agent: Agent[Any], tool: Tool) -> None:
+        await self._events.catch_up()
         await self._hooks.on_tool_start(context, agent, tool)
         if isinstance(tool, FunctionTool):
             await self._calls.begin(context.tool_call_id, tool.name, context.tool_arguments)

@@ -1,7 +1,8 @@
 """Passes a run's stream to the readers."""
 
 import asyncio
-from collections.abc import AsyncGenerator
+from collections import deque
+from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing
 from typing import Any, cast
 
@@ -21,6 +22,9 @@ class Events:
         self._run = run
         self._guardrails = guardrails
         self._is_guarded = False
+        self._may_forward: Callable[[], bool] = lambda: True
+        self._waiting: deque[StreamEvent] = deque()
+        """The events that have preceded the verdict of an input guardrail."""
         self._withheld: list[str] = []
         """The messages of guarded agents. The job shows them when the run pauses or finishes."""
         self._streamed: dict[object, object] = {}
@@ -29,13 +33,13 @@ class Events:
     async def forward(self, result: RunResultStreaming, asked: Agent[Any] | None) -> None:
         """`asked` is the first agent, unless the run continues from a state."""
         await self._on_agent(result.current_agent)
-        waiting: list[StreamEvent] = []
+        if asked is not None:
+            self._may_forward = lambda: not self._guardrails.holds_output(asked, result)
         async with aclosing(cast(AsyncGenerator[StreamEvent, None], result.stream_events())) as events:
             try:
                 async for event in events:
-                    waiting.append(event)
-                    while waiting and not (asked and self._guardrails.holds_output(asked, result)):
-                        await self._on_event(waiting.pop(0))
+                    self._waiting.append(event)
+                    await self.catch_up()
             except BaseException:
                 # The run is a task of its own, which would go on to call tools.
                 result.cancel()
@@ -46,6 +50,11 @@ class Events:
                 raise
         if result.run_loop_exception is not None:
             raise result.run_loop_exception
+
+    async def catch_up(self) -> None:
+        """Call it before a tool too: the SDK has no event for a guardrail that has passed."""
+        while self._waiting and self._may_forward():
+            await self._on_event(self._waiting.popleft())
 
     async def _on_event(self, event: StreamEvent) -> None:
         if event.type == "agent_updated_stream_event":
