@@ -79,7 +79,7 @@ class Trial:
                 if self.crash_after == -1:
                     raise Crash
             response = await send(step)
-            await self.world.step(f"after {request.method} {request.path}", is_write=True)
+            await self.world.step(f"after {request.method} {request.path[-20:]}", is_write=True)
             return response
 
         return send_as_step

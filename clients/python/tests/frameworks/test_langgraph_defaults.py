@@ -100,6 +100,15 @@ async def test_text_that_is_not_stored_never_reaches_readers(node, kind):
         assert thread.pieces == ["Good", " ", "morning"]
 
 
+@in_loop
+async def test_a_note_stays_private_when_a_subgraph_returns_it(node):
+    async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
+        thread = DefaultThread(client)
+        nodes = {"note": lambda _: {"messages": [("assistant", "secret")]}, "answer": create_agent(says("Hello"))}
+        thread.graph = chain(**nodes).compile(thread.saver)
+        assert await thread.ask("Go") == "Hello" and thread.pieces == ["Hello"]
+
+
 @dataclass
 class Ticket:
     note: str
