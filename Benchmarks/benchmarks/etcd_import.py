@@ -99,7 +99,7 @@ def restore_raftd(folder: Path, snapshot: Path, programs: Programs, node: Node, 
     os.sync()
     began: float = time.monotonic()
     address: str = f"--advertise-addr={node.cluster_address}"
-    peak_mb: float = execute(folder, programs.raftctl, "restore", snapshot, node.data, address)
+    peak_mb: float = execute(folder, programs.raftctl, "restore", snapshot, node.data, address, "--bump-revision=0")
     restored: float = time.monotonic()
     node.start()
     stack.callback(node.wipe)
