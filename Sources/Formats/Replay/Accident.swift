@@ -64,21 +64,23 @@ public final class Accident: ReplayTask {
         if removals.first?.action == .deletePrefix { ownBatches.insert(firstBatch ?? entry.index) }
         if let id = command.requestID { requests.insert(id) }
         if let key = command.idempotencyKey { idempotencyKeys.insert(key.scope) }
-        let losses: [Loss] = state.losses(since: before).filter(filter.matches)
-        let skipped: Set<ItemName> = skipQueueWork(removals, at: entry.index)
-        skippedQueueKeys.formUnion(losses.map(\.item).filter(skipped.contains).map(\.name))
-        add(losses.filter { !skipped.contains($0.item) }, by: removals, from: before, to: state)
+        var losses: [Loss] = state.losses(since: before).filter(filter.matches)
+        for work in removals where isQueueWork(work) {
+            func isSkipped(_ item: ItemName) -> Bool { Self.isInQueue(item) && work.range.contains(item.name) }
+            skippedQueueKeys.formUnion(losses.map(\.item).filter(isSkipped).map(\.name))
+            losses.removeAll { isSkipped($0.item) }
+            for name in names(in: work) where isSkipped(name) { note(work.action, of: name, at: entry.index) }
+        }
+        add(losses, by: removals, from: before, to: state)
     }
 
-    /// Workers and producers change single keys, so a delete by prefix or range is not their work.
-    /// - Returns: the keys of queues that these removals name, unless the filter's prefix selects queues.
-    private func skipQueueWork(_ removals: [Removal], at index: LogIndex) -> Set<ItemName> {
-        guard !filter.prefix.starts(with: Self.queues.dropLast()) else { return [] }
-        let work: [Removal] = removals.filter {
-            $0.target.kind == .key && $0.range.isSingle && $0.target.name.starts(with: Self.queues)
-        }
-        for removal in work where removal.action == .delete { note(.delete, of: removal.target, at: index) }
-        return Set(work.map(\.target))
+    private static func isInQueue(_ item: ItemName) -> Bool { item.kind == .key && item.name.starts(with: queues) }
+
+    /// True for a change within one queue, unless the filter's prefix selects queues. No worker deletes a whole queue.
+    private func isQueueWork(_ removal: Removal) -> Bool {
+        guard Self.isInQueue(removal.target), !filter.prefix.starts(with: Self.queues.dropLast()) else { return false }
+        return removal.range.isSingle
+            || removal.target.name.dropFirst(Self.queues.count).dropLast().contains(UInt8(ascii: "/"))
     }
 
     public func isDone(at state: StateMachine) -> Bool {

@@ -254,7 +254,10 @@ def test_the_work_of_job_queues_is_reversed_only_on_request(raftctl, data, rando
     before = raftctl.contents()
     revisions = {}
     for name in random.sample(jobs + others, len(jobs + others)):
-        revisions[name] = data.send("POST", "txn", then=[{"delete": {"key": name}}])["revision"]
+        if name == jobs[-1]:
+            revisions[name] = data.delete(f"kv?prefix={name}")
+        else:
+            revisions[name] = data.send("POST", "txn", then=[{"delete": {"key": name}}])["revision"]
     whole = f"{min(revisions.values())}-{max(revisions.values())}"
     assert "--prefix queues/" in raftctl("undo", revisions[jobs[0]], status=2).errors
     assert undo(raftctl, whole, "--prefix=q", "--dry-run") == {"queue": "restored"}
@@ -267,6 +270,6 @@ def test_the_work_of_job_queues_is_reversed_only_on_request(raftctl, data, rando
 def test_a_deleted_queue_returns_without_the_jobs_that_have_finished_since(raftctl, data):
     for name in "running", "waiting":
         data.put(f"queues/mail/jobs/{name}")
-    first, last = data.delete("kv?prefix=queues/"), data.delete("kv/queues/mail/jobs/running")
+    first, last = data.delete("kv?prefix=queues/mail/"), data.delete("kv/queues/mail/jobs/running")
     expected = {"queues/mail/jobs/running": "deleted_again", "queues/mail/jobs/waiting": "restored"}
     assert undo(raftctl, f"{first}-{last}") == expected

@@ -13,7 +13,7 @@ struct UndoCommand: ClusterCommand {
         commandName: "undo", abstract: "Restores the conversations and keys that some revisions deleted or overwrote.",
         discussion: """
             It replays the log from a backup. It never overwrites a later write, skips what was deleted again, and can \
-            be repeated. It does not restore heaps, nor single keys of job queues unless --prefix begins with queues/. \
+            be repeated. It does not restore heaps, nor changes within job queues unless --prefix begins with queues/. \
             Exit status 2 if the revisions destroyed nothing, 3 if items were \
             written again. See docs/operations/runbook.md.
             """)
