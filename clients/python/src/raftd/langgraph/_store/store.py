@@ -31,6 +31,8 @@ class RaftdStore(BaseStore):
     With `index`, `search` ranks items by cosine similarity to the query. Without a query, it returns the most recently
     updated first. A query without `index` raises ValueError, as does an option of `index` that cannot take effect.
 
+    `updated_at` is by the writer's clock, and a TTL refresh does not change it.
+
     Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
     only what has changed. The store caches about `cache_size` bytes for that, 256 MiB by default. Half of it holds the
     listings: 1 KB for each item, and 4 bytes for each dimension of a vector. Without NumPy, a query is much slower.
