@@ -15,7 +15,8 @@ const KINDS = {
  * @param {boolean} outcomeUnknown Whether the write may have been applied: by an earlier attempt, or behind a proxy.
  */
 export function refusal(subject, { status, failure }, outcomeUnknown) {
-  const { error, code, owner, revision } = failure;
+  const { error, owner, revision } = failure;
+  const code = typeof failure.code === "string" ? failure.code : undefined;
   const what = `${subject}: ${error}.`;
   if (code === "lease_held") return Object.assign(new errors.LeaseHeld(`${what} Wait for it.`, { code }), { owner });
   if (code === "lease_lost") {

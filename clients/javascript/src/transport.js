@@ -1,4 +1,4 @@
-// One call from its first attempt to its result: what is tried again, and for how long.
+// One call from its first attempt to its result: what is retried, and for how long.
 
 import { Misdirected } from "./addresses.js";
 import { check, SECONDS, typeName } from "./arguments.js";

@@ -10,7 +10,6 @@ export class Heap {
      * @returns {Promise<Contents>}
      */
     write(source: import("./upload.js").Source, options?: import("./transport.js").CallOptions & {
-        /** A named blob with tags, created by its first write. Methods that change tags return the resulting tags. */
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
     } & import("./session.js").Guard & {
