@@ -54,8 +54,8 @@ def secured(new_cluster):
 
 @pytest.mark.ci
 def test_a_cached_search_finds_what_a_new_store_finds_under_any_rules(secured, random, monkeypatch):
-    monkeypatch.setattr(f"{READER}.SMALL_LISTING", random.choice([4, 100]), raising=False)
-    monkeypatch.setattr(f"{READER}.EDGE_PAGE", 2, raising=False)
+    monkeypatch.setattr(f"{READER}.SMALL_LISTING", random.choice([4, 100]))
+    monkeypatch.setattr(f"{READER}.EDGE_PAGE", 2)
     worker, operator, allow = secured
     users = ["ada", "adam", "bo", "cy"]
     scopes = ["", "users/", "users/ad", "users/bo/!1", "none/", *(f"users/{user}/" for user in users)]
@@ -71,6 +71,18 @@ def test_a_cached_search_finds_what_a_new_store_finds_under_any_rules(secured, r
             query = random.choice([None, "1"])
             expected = outcome(RaftdStore(worker, index=INDEX), namespace, query=query)
             assert outcome(store, namespace, query=query) == expected
+
+
+@pytest.mark.parametrize(("other", "new_keys"), [("ada", range(30)), ("cy", range(700, 730))])
+def test_new_items_at_the_edge_do_not_hide_the_older_ones_of_a_wider_rule(secured, other, new_keys):
+    worker, operator, allow = secured
+    allow("kv/langgraph/store/users/bo/*")
+    fill(operator, ("users", "bo"), range(120))
+    fill(operator, ("users", other), ["9" if other == "ada" else "0"])
+    assert len(outcome(store := RaftdStore(worker), ("users",))) == 120
+    allow("kv/langgraph/store/users/*")
+    fill(operator, ("users", other), set(new_keys) - {9})
+    assert outcome(store, ("users",)) == outcome(RaftdStore(worker), ("users",))
 
 
 def test_a_cached_file_needs_the_rule_for_its_heap(secured):

@@ -14,7 +14,7 @@ from guide import REPOSITORY
 from langgraph.store.base import PutOp, SearchOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
-from raftd.langgraph._store.reader import EDGE_PAGE, SMALL_LISTING
+from raftd.langgraph._store.items import END
 from servers import Response, forward, serving
 from testbed.support.backups import Raftctl
 
@@ -40,7 +40,7 @@ def route_of(path):
     """The short lists of keys that verify the token's rules have the route `edge`."""
     route, _, query = path.partition("?")
     parameters = dict(parse_qsl(query))
-    is_short = parameters.get("limit") in (str(EDGE_PAGE), str(SMALL_LISTING))
+    is_short = parameters.get("limit") != "1000" or parameters.get("start_after", "").endswith(END)
     return "edge" if is_short and parameters.get("values") == "false" else route
 
 

@@ -16,7 +16,7 @@ from ..._access import Access
 from ..._cache import Cache
 from ..._messages import Answer, Page
 from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, answer_to, read_pages
-from .entries import MAX_SINGLE_READS, entries_of, read_changes, read_entries, read_singly, scan_pages
+from .entries import MAX_SINGLE_READS, Changes, entries_of, read_changes, read_entries, read_singly, scan_pages
 from .items import END, Listed, StoredItem
 from .listing import Listing, Updates
 from .matrix import Matrix
@@ -32,8 +32,9 @@ SCAN_PAGE = 250
 RETRY_SECONDS = 60.0
 """After the read of changes was rejected, a prefix is listed for this long."""
 SMALL_LISTING = 100
-"""Fewer keys are listed in one request, to verify the first and the last. Otherwise each takes a page of EDGE_PAGE."""
+"""With fewer keys, one request verifies both ends of a listing."""
 EDGE_PAGE = 8
+"""The keys that are listed at the start of a larger one, besides those that are new."""
 
 
 class Reader:
@@ -117,8 +118,9 @@ class Reader:
             changes = yield from read_changes(prefix, known.cursor, known.by_key)
             if changes.cursor and changes.processes <= processes:
                 yield from self._parse(known, changes.entries, updates := Updates())
+                old_edges = known.edges
                 known = yield from replace(known, cursor=changes.cursor).updated(updates)
-                if (yield from _has_same_edges(prefix, known, changes.revision)):
+                if (yield from _is_as_visible(prefix, known, old_edges, changes)):
                     return known
             cursor = changes.cursor
             processes |= changes.processes
@@ -187,17 +189,24 @@ class Reader:
         return item
 
 
-def _has_same_edges(prefix: str, listing: Listing, revision: int) -> Steps[bool]:
-    """Whether the token's rules still show exactly the keys of a listing that is current at `revision`.
+def _is_as_visible(prefix: str, listing: Listing, old_edges: tuple[str, ...], changes: Changes) -> Steps[bool]:
+    """Whether the token's rules show exactly the keys of a listing that has just taken these changes. False if unsure.
 
     A node narrows a list or a read of changes to one longer prefix, and reports no change of rules. That prefix is one
-    range of keys, so other rules add or remove keys at an end of the listing."""
-    size = SMALL_LISTING if len(listing.items) < SMALL_LISTING else EDGE_PAGE
-    head: Page[tuple[str, int]] = yield from answer_to(kv.revisions(prefix, size))
+    range of keys. So other rules hide an edge of the listing, or show keys beyond the edges that it had before."""
+    size = SMALL_LISTING
+    if old_edges and len(listing.items) >= SMALL_LISTING:
+        size = EDGE_PAGE + sum(key < old_edges[0] for key in changes.entries)
+    head: Page[tuple[str, int]] = yield from answer_to(kv.revisions(prefix, min(size, LARGEST_PAGE)))
     seen = dict(head.items)
-    if head.next and listing.edges:
-        last = listing.edges[-1]
+    if head.next:
+        if not (old_edges and listing.edges and max(seen) >= old_edges[0]):
+            return False
+        last = min(old_edges[-1], listing.edges[-1])
         just_before = last[:-1] + chr(ord(last[-1]) - 1) + END
-        seen.update((yield from answer_to(kv.revisions(prefix, EDGE_PAGE, just_before))).items)
-    has_no_others = all(key in listing.by_key or written > revision for key, written in seen.items())
+        tail: Page[tuple[str, int]] = yield from answer_to(kv.revisions(prefix, LARGEST_PAGE, just_before))
+        if tail.next:
+            return False
+        seen.update(tail.items)
+    has_no_others = all(key in listing.by_key or revision > changes.revision for key, revision in seen.items())
     return has_no_others and all(key in seen for key in listing.edges)

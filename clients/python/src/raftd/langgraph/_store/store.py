@@ -39,8 +39,8 @@ class RaftdStore(BaseStore):
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
-    `sweep_interval_minutes`. Unless `refresh_on_read` is False, an item may outlive its TTL by 5 %, so that reads
-    rewrite it at most once in that time.
+    `sweep_interval_minutes`, which defaults to `default_ttl`, or an hour if that is shorter. Unless `refresh_on_read`
+    is False, an item may outlive its TTL by 5 %, so that reads rewrite it at most once in that time.
 
     An item above the nodes' `--max-value-size` is stored in a heap. `part_size` is the number of bytes that a batch
     writes at a time, at most that limit.
