@@ -228,7 +228,8 @@ def test_the_cluster_expires_a_log_that_no_sweeper_reaches(client, monkeypatch):
 def test_an_export_names_the_thread_whose_heaps_it_omits(client, old_client, node, programs, tmp_path, random):
     put(on_keys(old_client), config("large"), "1", random.randbytes(600_000))
     export = partial(raftctl, programs, "export", f"--endpoints={node.cluster_address}")
-    assert 'LangGraph thread "large"' in export(tmp_path / "keys.jsonl", status=1)
+    assert 'LangGraph thread "large"' in export(tmp_path / "keys.jsonl", "--only=sessions,keys", status=1)
+    assert "LangGraph" not in export(tmp_path / "heaps.jsonl")
     RaftdSaver(client).migrate()
     assert "LangGraph" not in export(tmp_path / "logs.jsonl")
 
