@@ -51,7 +51,10 @@ import Tiers
             ("get -o json", "Missing expected argument '<key>': see raftctl get --help"),
             ("log a --all --limit 1", "--all cannot be combined with --limit: see raftctl log --help"),
             ("session list --limit 0", "--limit must be at least 1: see raftctl session list --help"),
-            ("backup list --repo /r", "to list a repository, run raftctl backups: see raftctl backup --help"),
+            (
+                "backup list --repo /r",
+                "to list a repository, run raftctl backups. To write a file, give ./list: see raftctl backup --help"
+            ),
             ("--timeout 2h get k", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
             (
                 "status --endpoints ftp://n1:7001",

@@ -49,7 +49,7 @@ import Tiers
         let (result, asked) = try send(write, effect: .eachTime, to: [page], [.written])
         #expect(status(result) == ToolExit.outcomeUnknown && asked == [1, 0])
         for effect in [ClusterClient.Effect.none, .once, .independent] {
-            #expect(try send(write, effect: effect, to: [page], [.written]).result.get().status == .created)
+            #expect(try send(write, effect: effect, to: [page], [.answer(.json(.ok, []))]).result.get().status == .ok)
         }
         let rejected = try send(write, effect: .independent, to: [page], [.refusal(.conflict, "conflict")])
         #expect(status(rejected.result) == ToolExit.outcomeUnknown)

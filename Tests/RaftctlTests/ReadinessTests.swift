@@ -55,7 +55,7 @@ import Testing
         ["0.04", "0.151", "round-trips", "to db3"],
         ["18:00:00.000", "18:00:01.400", "clocks", "the clock of db3"],
         ["18:00:00.000", "17:59:58.600", "clocks", "ahead of that of db3"],
-        [#""closed": true"#, #""closed": false"#, "tokens", "disabled"],
+        [#""closed": true"#, #""closed": false"#, "tokens", "no tokens"],
         ["metrics", "kv/*", "tokens", "without a token"],
         ["3600", "null", "backups", "none is scheduled"],
         [#""overdue": false"#, #""overdue": true"#, "backups", "overdue"],

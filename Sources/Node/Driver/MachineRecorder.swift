@@ -24,7 +24,9 @@ final class MachineRecorder {
         let old: MachineRecord = record
         // An empty cluster of one has nothing to lose, and may still be given up for another.
         if !record.wasMember, replica.raft.isFormed {
-            record.wasMember = replica.stateMachine.contentBytes > 0 || replica.raft.configuration.members.count > 1
+            record.wasMember =
+                replica.stateMachine.contentBytes > 0 || replica.isClosed
+                || replica.raft.configuration.members.count > 1
         }
         if replica.isClosed, !wasClosed { record.tokenRevision = replica.stateMachine.tokenRevision }
         wasClosed = replica.isClosed

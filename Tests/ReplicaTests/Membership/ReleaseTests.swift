@@ -38,7 +38,7 @@ import Tiers
         simulation.run(forMilliseconds: 6000)
         let states = try simulation.nodes.map { try simulation.replica($0.place) }
         #expect(states[1].storage.logContents == .first)
-        #expect(states[0].stateMachine.memberAttributes.contains { $0.version == "0.11" })
+        #expect(states[0].stateMachine.memberAttributes.contains { $0.version == "0.12" })
         #expect(try ask().isUnavailable)
         #expect(states.allSatisfy { !$0.mayTimeFall })
         simulation.nodes[1].hasNoSpace = false

@@ -109,13 +109,16 @@ def test_empty_nodes_wait_for_the_node_with_data_through_a_power_failure(new_clu
     for node in empty:
         node.start()
         stored = node.directory / "conflicts"
-        eventually("a stored conflict", lambda path=stored: path.exists() and first.node_id in path.read_text())
+        if is_fresh:
+            wait_rejection(node, "already exists")
+        else:
+            eventually("a stored conflict", lambda path=stored: path.exists() and first.node_id in path.read_text())
     for node in cluster.nodes:
         node.kill()
     for node in empty:
         node.start()
     for node in empty:
-        wait_rejection(node, f"it waits for {first.cluster_address}")
+        wait_rejection(node, f"it waits for {listed(first) if is_fresh else first.cluster_address}")
     first.start()
     assert until_served(api(first).get, "key").text == "value"
     for node in empty:
@@ -125,23 +128,28 @@ def test_empty_nodes_wait_for_the_node_with_data_through_a_power_failure(new_clu
 
 
 @pytest.mark.ci
-def test_fresh_nodes_form_no_cluster_beside_a_node_that_is_starting(new_cluster, tmp_path):
-    cluster, gate = new_cluster(), tmp_path / "gate"
-    slow, *fresh = cluster.nodes
-    slow.peers, peers = [], slow.peers
-    cluster.start([slow], timeout=60)
+@pytest.mark.parametrize("is_fresh", [False, True])
+def test_empty_nodes_serve_nothing_beside_a_node_that_is_starting(new_cluster, tmp_path, is_fresh):
+    cluster, gate = lone_nodes(new_cluster, 3), tmp_path / "gate"
+    slow, *empty = cluster.nodes
     assert api(slow).put("key", "value").status == 201
-    slow.stop()
-    slow.peers = peers
+    cluster.stop()
+    for node in cluster.nodes:
+        node.peers = [listed(other) for other in cluster.nodes if other is not node]
+        if is_fresh and node is not slow:
+            node.wipe()
     slow.site = Site(launcher=("env", f"LD_PRELOAD={shared_library(GATED_START, tmp_path)}", f"START_GATE={gate}"))
     gate.touch()
     slow.start()
     eventually("it to be starting", lambda: (answer := slow.ask("/readyz")) and "log: failed" in answer.text)
-    for node in fresh:
+    for node in empty:
         node.start()
-    for node in fresh:
-        wait_rejection(node, f"waits for {slow.cluster_address}, listed in --peers or --join, which has reported")
+    for node in empty:
+        reason = (
+            " (it is starting)" if is_fresh else ", listed in --peers or --join, which has reported that it is starting"
+        )
+        wait_rejection(node, f"{slow.cluster_address}{reason}")
     gate.unlink()
     assert until_served(api(slow).get, "key").text == "value"
-    for node in fresh:
-        wait_rejection(node, "already exists")
+    for node in empty:
+        wait_rejection(node, "already exists" if is_fresh else "belongs to another cluster")

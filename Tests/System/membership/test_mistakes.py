@@ -116,7 +116,8 @@ def test_a_voter_is_told_how_to_become_a_learner(cluster, programs):
     first, _, last = cluster.nodes
     endpoints = f"--endpoints={first.cluster_address}"
     join = [programs.raftctl, "join", last.node_id, last.cluster_address, "--as-learner", endpoints]
-    assert run(*join).status == 3 and "node3 stays a voter" in run(*join).output
+    status, output = run(*join)
+    assert status == 3 and "stays a voter" in output
     change(first, "leave", last.node_id)
     status, output = run(*join)
     assert status == 0 and "voter" not in output

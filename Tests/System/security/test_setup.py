@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from testbed.client import Access, Client
-from testbed.node import Node
+from testbed.node import Node, with_overrides
 from testbed.ports import free_ports
 from testbed.programs import REPOSITORY, Programs
 from testbed.support.commands import output_of, run
@@ -28,7 +28,7 @@ class Machine:
 
     def raftctl(self, *words, function=output_of, **options):
         variables = os.environ | {"RAFTCTL_NODE_CONFIG": str(self.config), "HOME": str(self.config.parent)}
-        return function(self.programs.raftctl, *words, env=variables, **options)
+        return function(self.programs.raftctl, *with_overrides(words), env=variables, **options)
 
     def files(self):
         return {path: path.read_bytes() for path in self.config.parents[1].rglob("*") if path.is_file()}

@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+from collections.abc import Container, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -94,7 +95,7 @@ class Node:
         if self.peers and "--join" not in more:
             more = ("--peers", ",".join(self.peers), *more)
         self._log_offset = _size(self.log)
-        self._process = children.start(with_overrides([*self.arguments, *more]), self.log, self.site.launcher)
+        self._process = children.start(with_overrides([*self.arguments, *more], LISTS), self.log, self.site.launcher)
         self.is_expected = True
 
     def send_signal(self, number: signal.Signals) -> None:
@@ -203,8 +204,8 @@ class Node:
         return sum(_size(path) for path in (self.directory / name).rglob("*"))
 
 
-def with_overrides(command: list[str]) -> list[str]:
-    """Keeps the last value of each repeated flag, which raftd would reject. Lists accumulate."""
+def with_overrides(command: Sequence[str | Path], lists: Container[str] = ()) -> list[str]:
+    """Keeps the last value of each repeated flag, which the programs would reject, and all values of `lists`."""
     options: list[list[str]] = []
     for word in map(str, command):
         if word.startswith("--") or not options:
@@ -215,7 +216,7 @@ def with_overrides(command: list[str]) -> list[str]:
     kept = [
         option
         for place, option in enumerate(options)
-        if names[place] in LISTS or names[place] not in names[place + 1 :]
+        if names[place] in lists or names[place] not in names[place + 1 :]
     ]
     return [word for option in kept for word in option]
 
