@@ -18,6 +18,7 @@ from agents import (
 from agents.testing import ScriptedModel, assistant_message, function_call
 from raftd import AsyncReply
 from raftd.openai_agents import decide, pending_approvals, save_paused
+from raftd.openai_agents._records import Store
 from replies import crash, shown, until_text
 
 from .test_openai_replies import Desk
@@ -143,6 +144,21 @@ def test_only_a_result_that_is_a_string_is_shown_by_default(node, result):
             assert await desk.ask("mail", crash_at=places) == (result if isinstance(result, str) else "")
         desk.options = {"show_result": "if_empty"}
         assert "fraud" in await desk.ask("mail")
+
+    with_node(node, test)
+
+
+def test_a_result_that_release_0_11_has_recorded_is_still_shown(node):
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.tool_use_behavior = "stop_on_first_tool"
+        await crash(await desk.stalled_job(await desk.start("mail"), "after the run"))
+        store = Store(desk.session, None, None)
+        record = await store.load("progress")
+        del record["progress"]["runner"]["is_text"]
+        await store.save("progress", record)
+        await desk.job(desk.reply.id)
+        assert (await desk.reply.read()).text == "secret receipt"
 
     with_node(node, test)
 

@@ -64,7 +64,9 @@ class Job:
         if progress.status == "blocked":
             raise ReplyError("an output guardrail has not accepted the answer")
         answer = progress.runner.get("result", "")
-        await self._run.finish(progress.shown, answer if progress.runner.get("is_text") else Structured(answer))
+        # A run that finished before release 0.12 has no such mark, and ends as it would have then.
+        is_text = progress.runner.get("is_text", True)
+        await self._run.finish(progress.shown, answer if is_text else Structured(answer))
         await self._calls.clear()
         await paused.discard(self._held)
         if progress.decided:
