@@ -122,12 +122,12 @@ class Trial:
         return ["--at", rfc3339(moment)], self.journal.revisions_at(moment)
 
     def check_export(self, words, revisions):
-        result = self.raftctl("export", "--from=repo", *words, status=None)
+        result = self.raftctl("export", "--from=repo", "--only=sessions,keys", *words, status=None)
         if self.is_gap(result, words):
             last = last_restorable(result.errors)
             assert last <= revisions[-1]
             words, revisions = ["--revision", last], [last]
-            result = self.raftctl("export", "--from=repo", *words)
+            result = self.raftctl("export", "--from=repo", "--only=sessions,keys", *words)
         logs_and_keys, heaps = self.expected(result, revisions)
         assert contents(result) == logs_and_keys, words
         for name in self.random.sample(sorted(heaps), min(1, len(heaps))):

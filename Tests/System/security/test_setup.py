@@ -85,6 +85,11 @@ def setup(programs, tmp_path, machines):
     return ["setup", f"--peers={peers}", f"--ca={tmp_path / 'cluster.pem'}"]
 
 
+def changed(words, *options):
+    """Each option replaces the one of the same name."""
+    return list({word.partition("=")[0]: word for word in [*words, *options]}.values())
+
+
 def failed_checks(machine, *options):
     status, output = machine.raftctl("health", "--production", "-o", "json", *options, function=run)
     report = json.loads(output.splitlines()[-1])
@@ -289,7 +294,7 @@ def test_setup_renames_an_unused_node_and_warns_of_a_foreign_address(machines, s
     status, output = machine.raftctl(*setup, "--node-id=db2", f"--repo={tmp_path}", function=run)
     assert status == 0 and "warning" not in output
     assert json.loads(machine.config.read_text())["node-id"] == "db2" and not machine.node.directory.exists()
-    status, output = machine.raftctl(*setup, "--peers=db2@203.0.113.1,db3@203.0.113.2", function=run)
+    status, output = machine.raftctl(*changed(setup, "--peers=db2@203.0.113.1,db3@203.0.113.2"), function=run)
     assert status == 0 and "203.0.113.1 is not an address of this machine" in output
 
 
@@ -320,7 +325,7 @@ def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
         (other, [f"--ca={tmp_path / 'absent'}"], "cannot open"),
     ]:
         before = machine.files()
-        status, output = machine.raftctl(*setup, *options, function=run)
+        status, output = machine.raftctl(*changed(setup, *options), function=run)
         assert status in (1, 64) and reason in output
         assert machine.files() == before
 
@@ -334,9 +339,9 @@ def test_setup_is_repeatable_and_keeps_other_settings(programs, machines, setup)
     environment.write_text("#RAFTCTL_REPO=example\nexport RAFTCTL_REPO=old\nBACKUP_EVERY=2h", "utf-16", newline="\r\n")
     environment.chmod(0o640)
     options = ["--peers= db1@10.0.0.1, db2@[fd00::2]:7002,db3@db3.example,", "--repo=s3:bucket/a b#c"]
-    machine.raftctl(*setup, *options)
+    machine.raftctl(*changed(setup, *options))
     files = machine.files()
-    machine.raftctl(*setup, *options)
+    machine.raftctl(*changed(setup, *options))
     assert machine.files() == files
 
     port = machine.node.cluster_port
@@ -371,7 +376,7 @@ def test_a_node_listens_on_ipv6_if_the_members_have_no_other_addresses(programs,
     hosts.write_text("127.0.1.1 db1\nfd00::2 db2\n")
     (tmp_path / "nsswitch.conf").write_text("hosts: files\n")
     mounts = 'for file in hosts nsswitch.conf; do mount --bind "$0/$file" /etc/$file; done; exec "$@"'
-    command = [programs.raftctl, *setup, "--peers=db1@db1,db2@db2", f"--config={config}"]
+    command = [programs.raftctl, *changed(setup, "--peers=db1@db1,db2@db2"), f"--config={config}"]
     output_of("unshare", "--mount", "--net", "sh", "-ec", mounts, tmp_path, *command)
     assert json.loads(config.read_text()).items() >= {"cluster-host": "::", "http-host": "::"}.items()
 
