@@ -116,7 +116,7 @@ class Events(BaseCallbackHandler):
         if call := direct_text_call():
             self._text_calls.append(call)
 
-    def on_chain_start(self, _: Any, inputs: Any, **run: Any) -> None:
+    def on_chain_start(self, *arguments: Any, **run: Any) -> None:
         self._parents[run["run_id"]] = run.get("parent_run_id")
         if run.get("parent_run_id") in self._in_tools:
             self._in_tools.add(run["run_id"])
@@ -124,7 +124,8 @@ class Events(BaseCallbackHandler):
         if self._only_stored and is_node and self._shared_node(run):
             self._shared_nodes.add(run["run_id"])
             # A subgraph returns its input too, in which a private dict has become a message.
-            self._handled.update(each.id for each in messages.listed(inputs) if isinstance(each, BaseMessage))
+            inputs = messages.listed(arguments[1])
+            self._handled.update(each.id for each in inputs if isinstance(each, BaseMessage))
 
     on_retriever_start = on_chain_start
 
