@@ -43,7 +43,6 @@ def test_no_node_is_taken_for_another_and_the_remedy_is_named(programs, linked_c
 def test_the_health_status_names_a_wrong_cluster_address(programs, linked_cluster, host):
     first, second, _ = linked_cluster(*STEADY, founders=1).nodes
     first.arguments.remove(f"--advertise-addr={first.cluster_address}")
-    first.arguments.remove(f"--cluster-host={first.site.host}")
     first.arguments.append(f"--advertise-addr={host}:{first.cluster_port}")
     second.arguments.append(f"--join={first.cluster_address}")
     start(first, second)

@@ -27,7 +27,9 @@ def rejected(output):
 def test_raftctl_rejects_them(programs, node, line, names):
     endpoints = ["--endpoints", node.url, "--endpoints", f"{node.url}/"]
     done = subprocess.run([programs.raftctl, *endpoints, *line.split()], capture_output=True, text=True, timeout=90)
-    assert (done.returncode, rejected(done.stderr), rejected(done.stdout)) == (64 if names else 0, names, []), done.stderr
+    assert (done.returncode, rejected(done.stderr), rejected(done.stdout)) == (64 if names else 0, names, []), (
+        done.stderr
+    )
 
 
 def test_a_node_rejects_a_second_configuration_file(programs, tmp_path):

@@ -20,11 +20,11 @@ DEFAULT = "/tmp/mcp-v8-sessions"
 CRASH = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
-#include <signal.h>
 #include <stdlib.h>
+int raise(int);
 static int calls;
 #define STEP(name) long name(long a, long b, long c, long d) { \
-    if (++calls == atoi(getenv("CRASH_AT"))) raise(SIGKILL); \
+    if (++calls == atoi(getenv("CRASH_AT"))) raise(9); \
     return ((long (*)(long, long, long, long))dlsym(RTLD_NEXT, #name))(a, b, c, d); }
 STEP(rename) STEP(unlink) STEP(rmdir) STEP(symlink) STEP(sendfile) STEP(syncfs)
 """
@@ -79,6 +79,7 @@ def machine(tmp_path, programs, cleanup):
     return Machine(tmp_path, programs, cleanup)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("flags", "name"), [([], "sessions"), ([f"--data-dir={DEFAULT}/"], "cluster-node1")])
 def test_data_survives_a_reboot(machine, flags, name):
     node = machine.node(*flags, is_member=name != "sessions")
@@ -86,7 +87,7 @@ def test_data_survives_a_reboot(machine, flags, name):
     assert os.readlink(machine.old_root / name) == f"/srv/.local/state/raftd/{name}"
     machine.reboot()
     for path in [], [DEFAULT], [f"{DEFAULT}/{name}"]:
-        status, output = machine.run("/mnt/raftctl", "inspect", *path, "--data=")
+        status, output = machine.run("/mnt/raftctl", "inspect", *path, "--data=order")
         assert status == 0 and "paid" in output, output
     if node.cluster_port:
         assert machine.run("/mnt/raftd", "recover", "--force-single", "--yes").status == 0
@@ -113,12 +114,11 @@ def test_a_mount_point_is_used_in_place(machine, mounted):
     assert list(volume.rglob("FORMAT")) and not machine.new_root.exists()
 
 
-@pytest.mark.parametrize("stride", [7, pytest.param(1, marks=pytest.mark.extended)])
-def test_a_crash_at_any_step_of_the_move_loses_nothing(tmp_path, programs, cleanup, new_node, random, stride):
+def test_a_crash_at_any_step_of_the_move_loses_nothing(tmp_path, programs, cleanup, new_node, random):
     store(original := new_node())
     library = shared_library(CRASH, tmp_path)
     crashes = 0
-    for step in range(random.randint(1, stride), 200, stride):
+    for step in range(1, 200):
         machine = Machine(tmp_path / f"step-{step}", programs, cleanup)
         shutil.copytree(original.directory, machine.old_root / "sessions")
         shutil.copy(library, machine.home)
@@ -133,7 +133,7 @@ def test_a_crash_at_any_step_of_the_move_loses_nothing(tmp_path, programs, clean
         assert os.listdir(machine.new_root) == os.listdir(machine.old_root) == ["sessions"]
         assert (machine.old_root / "sessions").is_symlink()
         shutil.rmtree(machine.folder)
-    assert 14 // stride <= crashes < 190 // stride
+    assert 14 <= crashes < 190
 
 
 def test_a_move_to_a_full_disk_changes_nothing(machine, new_node):
