@@ -26,7 +26,7 @@ static int calls;
 #define STEP(name) long name(long a, long b, long c, long d) { \
     if (++calls == atoi(getenv("CRASH_AT"))) raise(9); \
     return ((long (*)(long, long, long, long))dlsym(RTLD_NEXT, #name))(a, b, c, d); }
-STEP(rename) STEP(unlink) STEP(rmdir) STEP(symlink) STEP(sendfile) STEP(syncfs)
+STEP(rename) STEP(unlink) STEP(rmdir) STEP(symlink) STEP(mkdir) STEP(syncfs)
 """
 """Kills the process before its CRASH_AT-th step of a move."""
 

@@ -87,8 +87,9 @@ struct DirectoryMove {
 
     private func perform() throws(DiskFailure) {
         if let original, let retired {
-            // An earlier release may have used the original since these were made.
-            for stale in [partialCopy, copy, retired] where Self.exists(stale) { try PrivateFolder.remove(stale) }
+            // An earlier release may have used the original since the copy was made. No partly removed copy is complete.
+            if Self.exists(copy) { try PrivateFolder.rename(copy, to: partialCopy) }
+            for stale in [partialCopy, retired] where Self.exists(stale) { try PrivateFolder.remove(stale) }
             do {
                 try PrivateFolder.rename(original, to: target)
                 try PrivateFolder.sync(PrivateFolder.parent(of: original))

@@ -9,7 +9,7 @@ from testbed.programs import REPOSITORY
 
 PAGES = ["python.md", "javascript.md", "http-api.md", "mcp-tools.md", "cli.md"]
 """They are generated from the sources, so they name every condition."""
-NOT_CONDITIONS = {"if_empty", "if_range"}
+NOT_CONDITIONS = {"if_empty", "if_range", "if_text"}
 """A value of `show_result`, and a header of reads."""
 HELD, RELEASED = "a held lease", "a released lease"
 """Each client replaces these with its own objects."""
