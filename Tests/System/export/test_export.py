@@ -172,7 +172,7 @@ def test_a_damaged_backup_gives_its_intact_logs_and_names_the_other(raftctl, tmp
     _, *records, end = map(json.loads, result.data.splitlines())
     assert (records, end) == (first + last + key("k", "v"), END | {"complete": False})
     assert 'the conversation "b" is damaged' in result.errors
-    assert "partial" in raftctl.load(result.data, status=1).errors
+    assert "partial" in raftctl.load(result.data).errors
     assert raftctl.records("--session=c") == last
 
 

@@ -130,7 +130,7 @@ def test_a_backup_without_contents_is_neither_exported_nor_restored_in_silence(r
     result = raftctl("export", "--from=bare", status=1)
     assert 'the heap "memory"' in result.errors and "--only sessions,keys" in result.errors
     assert json.loads(result.data.splitlines()[-1]) == END | {"complete": False}
-    assert "partial" in raftctl.load(result.data, status=1).errors
+    assert "partial" in raftctl.load(result.data).errors
     raftctl("export", "--from=bare", "--only=sessions,keys")
     assert "--allow-missing-contents" in raftctl.restore_fails("bare")
     raftctl("restore", "bare", "restored", "--cluster-port=1", "--allow-missing-contents")

@@ -11,7 +11,7 @@ struct ImportCommand: ClusterCommand {
         discussion: """
             A file is checked before anything is written. Each session log appears whole or not at all, and an \
             interrupted import can be run again. Exit status 2 if nothing matches, 3 if items exist with other \
-            contents. A partial export is imported, and the exit status is 1. See docs/operations/export.md.
+            contents. See docs/operations/export.md.
             """)
 
     @Argument(help: "A file in the format of raftctl export; `-` for standard input.")
@@ -80,10 +80,8 @@ struct ImportCommand: ClusterCommand {
         }
         let others = job.unchanged + job.differing + job.rejected
         try data.checkMatches(job.imported.items + others, in: name)
-        report(job, isComplete: reader.isComplete && job.rejected == 0 && (job.differing == 0 || skipExisting))
-        guard reader.isComplete else {
-            throw ToolFailure("\(name) is marked as a partial export: its source had more data than was imported")
-        }
+        report(job, isComplete: job.rejected == 0 && (job.differing == 0 || skipExisting))
+        if !reader.isComplete { Console.complain("\(name) is marked as a partial export: its source had more data") }
         guard job.rejected == 0 else {
             throw ToolFailure(
                 "the cluster rejected \(ShownText.count(job.rejected, "item")): fix the causes above, and run the import again"
