@@ -3,6 +3,8 @@
 import asyncio
 
 import pytest
+from raftd.google_adk._recorder import Recorder
+from raftd.google_adk._replay import ABORTED
 from replies import LONG, status_of
 
 from .adk import in_loop
@@ -25,8 +27,15 @@ async def test_a_record_is_private_by_default(node, options, expected):
 
 @pytest.mark.parametrize("is_confirmed", [None, False, True])
 @in_loop
-async def test_only_a_confirmed_call_may_have_run(node, is_confirmed):
+async def test_only_a_confirmed_call_may_have_run(node, is_confirmed, monkeypatch):
     """The run is stopped before the tool, which is also where ADK asks for the confirmation."""
+
+    async def record_unless_aborted(self, event, record=Recorder._record):
+        """ADK's own result for an aborted call races with the stop, which rejects the run's writes. Here it loses."""
+        if event.error_code != ABORTED:
+            await record(self, event)
+
+    monkeypatch.setattr(Recorder, "_record", record_unless_aborted)
 
     async def stall(**_):
         if stalls:
