@@ -116,7 +116,7 @@ public struct PeerStatus: Sendable {
     public var linkFailure: String?
     /// False if it reports that its last ping or check of this node has failed.
     public var reachesThisNode = true
-    /// Whether it responds, and the age of that evidence; `nil` if this node does not know.
+    /// The member's liveness, and the age of that evidence; `nil` if this node does not know.
     public var presence: (isUp: Bool, ageMilliseconds: UInt64)?
     /// True if it has been responding to pings for some seconds.
     public var isSteady = false

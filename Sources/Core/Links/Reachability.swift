@@ -26,7 +26,7 @@ public struct Reachability {
 
     public mutating func keep(_ addresses: [String]) { states = states.filter { addresses.contains($0.key) } }
 
-    /// Whether the peer responds, by the latest evidence, and the age of that; `nil` if there is none, or only an old
+    /// The liveness of the peer by the latest evidence, and the age of that; `nil` if there is none, or only an old
     /// response.
     /// - Parameter link: has the results of pings, which are the only messages between followers.
     public func presence(_ address: String, _ link: Link?, now: Instant, settings: RaftSettings)
