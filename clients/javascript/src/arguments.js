@@ -219,19 +219,3 @@ export function rejectOptions(options, advice, ...names) {
   const name = names.find((name) => options?.[name] !== undefined);
   if (name) throw new TypeError(`this call does not take the option ${name}: ${advice}`);
 }
-
-/**
- * Lets the methods of a class be callbacks, as in `keys.map(client.get, client)`: the index is not taken for options.
- * @param {{ prototype: any }} type @param {...string} names Methods that take one argument and options.
- */
-export function allowAsCallbacks({ prototype }, ...names) {
-  for (const name of names) {
-    prototype[name] = new Proxy(prototype[name], {
-      apply(method, self, given) {
-        const [item, index, items] = given;
-        const isCallback = Array.isArray(items) && Number.isInteger(index) && items[index] === item;
-        return method.apply(self, isCallback ? [item] : given);
-      },
-    });
-  }
-}

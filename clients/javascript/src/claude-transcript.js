@@ -1,15 +1,12 @@
 // One transcript of the Claude Agent SDK in a session log: ids, batches and the summary.
 
 import { Branches } from "./claude-branches.js";
-import { isMismatch } from "./conversation.js";
-import { Conflict, InvalidRequest, NotFound } from "./errors.js";
+import { Conflict, NotFound } from "./errors.js";
 import { encode, isWellFormed, replaceValues } from "./json.js";
 import { uniqueId } from "./runtime.js";
-import { STAGING_UNSUPPORTED } from "./staging.js";
 import { copyOf } from "./wire.js";
 
 /** @typedef {import("./claude-agent.js").SessionStoreEntry} SessionStoreEntry */
-/** @typedef {{ id: string, data: SessionStoreEntry }} Message */
 
 /** The SDKs for TypeScript and Python fold different summaries. Each writer removes the other's, which is stale. */
 const SUMMARY = "summary_ts";
@@ -58,7 +55,7 @@ export class ClaudeTranscript {
 
   /**
    * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
-   * again, since the batch or a part of it may have been stored.
+   * again, since the batch may have been stored.
    * @param {SessionStoreEntry[]} entries
    * @param {ClaudeTranscript} [main] For a subagent, the transcript of its conversation.
    */
@@ -70,7 +67,8 @@ export class ClaudeTranscript {
       const batchId = failed && failed.text === encode(batch).text ? failed.batchId : await uniqueId();
       const messages = batch.map((data, place) => ({ id: uuidOf(data) ?? `${batchId}/${place}`, data }));
       try {
-        await this.#write(messages);
+        const { ttl, lease } = this.#options;
+        this.#epoch = (await this.#log.appendNew(messages, { ttl, lease, update: this.#update })).epoch;
         this.#failed = undefined;
       } catch (error) {
         this.#failed = { text: encode(batch).text, batchId };
@@ -90,33 +88,6 @@ export class ClaudeTranscript {
     const result = this.#queue.then(action);
     this.#queue = result.catch(() => {});
     return result;
-  }
-
-  /** @param {Message[]} messages @returns {Promise<void>} */
-  async #write(messages) {
-    const { ttl, lease } = this.#options;
-    try {
-      this.#epoch = (await this.#log.appendNew(messages, { ttl, lease, update: this.#update })).epoch;
-    } catch (error) {
-      if (!(error instanceof InvalidRequest && error.code === STAGING_UNSUPPORTED)) throw error;
-      await this.#writeHalves(messages);
-    }
-  }
-
-  /**
-   * For a cluster without stages. It is not atomic, but the SDK would drop a batch that fails.
-   * @param {Message[]} messages
-   */
-  async #writeHalves(messages) {
-    // Fail before anything is written if the largest entry is over the limit. No log has this revision.
-    const sizes = messages.map(({ data }) => copyOf(encode(data).text).length);
-    const largest = messages[sizes.indexOf(sizes.reduce((one, other) => Math.max(one, other)))];
-    await this.#log.write({ append: [largest], ifRevision: Number.MAX_SAFE_INTEGER }).catch((error) => {
-      if (!isMismatch(error)) throw error;
-    });
-    const middle = Math.ceil(messages.length / 2);
-    await this.#write(messages.slice(0, middle));
-    await this.#write(messages.slice(middle));
   }
 
   /** @type {import("./conversation.js").Update} */

@@ -1,6 +1,6 @@
 // What can be asked of a cluster.
 
-import { allowAsCallbacks, check, CONDITIONS, OPERATIONS, OPTIONAL_PREFIX, PREFIX, TAG_FILTER } from "./arguments.js";
+import { check, CONDITIONS, OPERATIONS, OPTIONAL_PREFIX, PREFIX, TAG_FILTER } from "./arguments.js";
 import { hasAttachmentName, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
@@ -13,7 +13,6 @@ import { pointerLogOf } from "./reply-log.js";
 import { matchesOf, searchRequest } from "./search.js";
 import { Session } from "./session.js";
 import { infoOf } from "./summary.js";
-import { warnOfMissedThreads } from "./thread-logs.js";
 import { Transport } from "./transport.js";
 import { comparisonsOf, copyOf, ifRevision, keyValueOf, operationOf, segment } from "./wire.js";
 
@@ -83,7 +82,7 @@ export class Client {
    */
   async deletePrefix(prefix, options = {}) {
     options = checkOptions("Client.deletePrefix", options);
-    return await warnOfMissedThreads(this, prefix, options, () => this.#deleteAll("kv", "delete", prefix, options));
+    return await this.#deleteAll("kv", "delete", prefix, options);
   }
 
   /** @param {string} kind @param {string} verb @param {string} prefix @param {WriteOptions} options */
@@ -339,20 +338,6 @@ export class Client {
 }
 
 takeNoOptions(Client, ["session", "heap", "queue"]);
-allowAsCallbacks(
-  Client,
-  "get",
-  "delete",
-  "deletePrefix",
-  "list",
-  "watch",
-  "lease",
-  "holder",
-  "holders",
-  "sessions",
-  "heaps",
-  "taggedHeaps",
-);
 
 /**
  * @param {string} method @param {string} key @param {import("./responses.js").Expectation} expects

@@ -116,7 +116,7 @@ export class Exchange {
    * @param {Request} request @param {Answer} answer @param {number} seconds
    */
   async #authenticate(request, answer, seconds) {
-    const origin = isRetried(answer) || request.isFinal?.(answer) ? "genuine" : originOf(request, answer);
+    const origin = isRetried(answer) ? "genuine" : originOf(request, answer);
     if (origin === "genuine") return answer;
     if (origin === "foreign") this.#node.isVerified = false;
     const undecided = await this.#verify(seconds);

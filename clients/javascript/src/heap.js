@@ -1,6 +1,6 @@
 // The contents and the tags of heaps.
 
-import { allowAsCallbacks, check, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
+import { check, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
 import { RaftdError, Unavailable } from "./errors.js";
 import { checkOptions } from "./options.js";
 import { hasNodeModules, nodeModule, streamOf } from "./runtime.js";
@@ -239,8 +239,6 @@ export class Heap {
     return { subject: `${verb} heap ${this.name}`, method, path, expects };
   }
 }
-
-allowAsCallbacks(Heap, "write", "compose", "replaceTags", "mergeTags");
 
 /**
  * The part of the contents that a response has. Undefined if a proxy has removed or changed its length.

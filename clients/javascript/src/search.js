@@ -18,8 +18,7 @@ import { dateOf } from "./entries.js";
 export function searchRequest(text, prefix, match, page = {}) {
   check("text", text, TEXT);
   check("prefix", prefix, OPTIONAL_PREFIX);
-  // Nodes before release 0.8 reject the parameter.
-  const query = { text, prefix, match: match === "words" ? match : undefined, ...page };
+  const query = { text, prefix, match, ...page };
   return { subject: `search sessions/${prefix}*`, path: "/v1/search", query, expects: ["matches", "next"] };
 }
 

@@ -1,7 +1,6 @@
 // Session logs: the messages of a conversation, or steps that tell what code ran, from which heap to which.
 
 import {
-  allowAsCallbacks,
   check,
   guardOf,
   INDEX,
@@ -45,7 +44,7 @@ import { runWriter } from "./writer.js";
 /** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean, close?: boolean }} MessageOptions */
 /**
  * @typedef {import("./conversation.js").Head & { entries: Entry[], storeRevision: Integer | null }} Transcript A feed
- *   from `storeRevision` plus one has every later change. It is null before release 0.6.
+ *   from `storeRevision` plus one has every later change.
  */
 /**
  * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
@@ -136,7 +135,7 @@ export class Session {
 
   /**
    * Atomically replaces the entries from index `start` on, by default all, with any number of messages. Keeps the state
-   * and the TTL, and takes the entries and conditions of `write`. Beyond one write's limits it needs disk format 8.
+   * and the TTL, and takes the entries and conditions of `write`.
    * @param {(NewEntry | object)[]} entries
    * @param {RetriedOptions & Guard & { start?: number, ifExists?: boolean }} options
    */
@@ -374,22 +373,13 @@ export class Session {
   async delete(options) {
     options = checkOptions("Session.delete", options);
     const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
-    const headers = ifRevision(options?.ifRevision);
-    // The server ignores revision 0 on a deletion, and would delete a log that was created meanwhile.
-    const answer = Number(options?.ifRevision) === 0
-      ? await this.#requireAbsent(request.subject, options)
-      : await this.#transport.write({ ...request, headers }, options);
+    const { json } = await this.#transport.write({ ...request, headers: ifRevision(options.ifRevision) }, options);
     this.#deduplicator.forget();
-    if (answer) await deleteAttachments(this.#transport, this.name, { signal: options?.signal });
-    return Boolean(answer?.json.deleted);
-  }
-
-  /** @param {string} subject @param {CallOptions} [options] @returns {Promise<undefined>} */
-  async #requireAbsent(subject, options) {
-    const info = await this.info({ signal: options?.signal });
-    if (!info) return undefined;
-    const message = `${subject}: the log is at revision ${info.revision} now. Nothing was changed: read it again.`;
-    throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: info.revision });
+    // Revision 0 only asserts that there is no log.
+    if (Number(options.ifRevision) !== 0) {
+      await deleteAttachments(this.#transport, this.name, { signal: options.signal });
+    }
+    return Boolean(json.deleted);
   }
 
   /** @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options */
@@ -437,4 +427,3 @@ export class Session {
 }
 
 takeNoOptions(Session, ["reply", "currentReply"]);
-allowAsCallbacks(Session, "fork", "trim");

@@ -11,8 +11,6 @@ import { segment } from "./wire.js";
 /** @typedef {import("./transport.js").Transport} Transport */
 /** @typedef {import("./session.js").RetriedOptions & import("./session.js").Guard & { truncate?: number }} Options */
 
-/** The error code if the entries exceed one write, and the cluster's disk format has no stages. */
-export const STAGING_UNSUPPORTED = "staging_unsupported";
 const MAX_ENTRIES = 1000;
 /** Of a part with more than one entry, in UTF-16 code units. */
 const PART_LENGTH = 900_000;
@@ -58,7 +56,7 @@ class Stage {
   constructor(transport, name, id, firstIndex) {
     const path = `/v1/sessions/${segment(name)}/stage`;
     this.#transport = transport;
-    this.#request = { subject: `write to session ${name}`, path, isFinal: isUnsupported };
+    this.#request = { subject: `write to session ${name}`, path };
     this.#firstIndex = firstIndex;
     this.id = id;
   }
@@ -72,7 +70,7 @@ class Stage {
     const headers = { "Content-Type": "application/json" };
     const request = { ...this.#request, method: "POST", expects: ["count"], headers, body };
     try {
-      if (isUnsupported(await this.#transport.write(request, options))) throw unsupported(request.subject);
+      await this.#transport.write(request, options);
       this.#count += part.length;
     } catch (error) {
       if (!isTooLarge(error) || part.length === 1) throw error;
@@ -110,16 +108,3 @@ export const isTooLarge = (error) => error instanceof InvalidRequest && /^(value
 
 /** @param {unknown} error */
 const isStale = (error) => error instanceof Conflict && /^(index|stage)_mismatch$/.test(error.code ?? "");
-
-/** @param {import("./wire.js").Answer} answer */
-function isUnsupported(answer) {
-  if (answer.status === 503) return /needs (disk format|release)/.test(answer.failure.error);
-  return [404, 405].includes(answer.status) && Boolean(answer.code);
-}
-
-/** @param {string} subject */
-function unsupported(subject) {
-  const what = `${subject}: more than 1,000 entries or --max-append-size bytes need disk format 8.`;
-  const advice = "Nothing was changed: finish the upgrade to release 0.6, or write less.";
-  return new InvalidRequest(`${what} ${advice}`, { code: STAGING_UNSUPPORTED });
-}

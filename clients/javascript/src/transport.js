@@ -40,7 +40,6 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {Uint8Array} [body]
  * @property {import("./upload.js").Upload} [upload]
  * @property {(answer: Answer) => boolean} [accepts] Whether a refusal is a result.
- * @property {(answer: Answer) => boolean} [isFinal] Whether a response that would cause a failover is a result.
  * @property {number} [wait] The seconds that a node may take on purpose.
  * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
  * @property {boolean} [isWrite] A failed attempt may have changed something.
@@ -219,7 +218,6 @@ export class Transport {
         const problems = [...misdirected.values()].join(" ");
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
-      if (answer && request.isFinal?.(answer)) return answer;
       if (answer && !isRetried(answer)) {
         node.succeeded();
         if (answer.status < 300 || request.accepts?.(answer)) return answer;

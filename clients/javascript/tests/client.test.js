@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { readFileSync } from "node:fs";
-import process from "node:process";
 import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
 import { RaftdSessionStore } from "raftd/claude-agent";
@@ -157,12 +156,7 @@ test("URLs, numbers in strings, and null for an option are accepted", async () =
   assert.equal((await take(lenient.list(2024, { limitPerPage: "1" }))).length, 1);
 });
 
-test("a method can be the callback of map, and wait can be true", async () => {
-  const keys = ["mapped/a", "mapped/b"];
-  for (const key of keys) await client.put(key, key);
-  assert.deepEqual((await Promise.all(keys.map(client.get, client))).map(({ text }) => text), keys);
-  await assert.rejects(client.delete(keys[0], 1), TypeError);
-  assert.deepEqual(await Promise.all(keys.map(client.delete, client)), [true, true]);
+test("wait can be true", async () => {
   await (await client.lease("mapped", { wait: true })).release();
 });
 
@@ -220,26 +214,6 @@ test("an incomplete purge names its members: after the timeout, or at once if th
       members: [{ nodeId: "n1", reason: "why", leftovers }],
     });
     assert.equal(polls, outages + 1);
-  }
-});
-
-test("a delete of keys warns of the LangGraph threads that remain", async () => {
-  const { emitWarning } = process;
-  const warnings = [];
-  const warns = async (prefix, hasLayout = true) => {
-    if (hasLayout) await client.put("langgraph/layout", "log");
-    await client.deletePrefix(prefix);
-    return /misses the LangGraph threads/.test(warnings.pop());
-  };
-  process.emitWarning = (message) => warnings.push(message);
-  try {
-    assert.ok(!await warns("langgraph/"));
-    await client.session("langgraph/thread").appendMessage("entry");
-    assert.ok(!await warns("langgraph/", false));
-    for (const prefix of ["lang", "langgraph/", "langgraph/checkpoints/thread/"]) assert.ok(await warns(prefix));
-    for (const prefix of ["langgraph/store/", "langgraph/checkpoints/th/"]) assert.ok(!await warns(prefix));
-  } finally {
-    process.emitWarning = emitWarning;
   }
 });
 

@@ -84,17 +84,3 @@ test("a fork of a Claude transcript is one change", async () => {
   const [{ revision, epoch }] = await take(client.sessionDetails("fork/"));
   assert.deepEqual([await store.load(CHAT), revision], [TRANSCRIPT, epoch]);
 });
-
-test("without stages a replacement is rejected, and a Claude batch is split", async () => {
-  const error = JSON.stringify({ code: "unavailable", error: "this needs disk format 8" });
-  const heldBack = (request, response, answer) =>
-    request.url.includes("/stage") ? response.writeHead(503).end(error) : pass(request, response, answer);
-  for (const relay of [pass, heldBack]) {
-    const older = connect(await proxy(urls[0], relay, (path) => path.replace("/stage", "/unknown")));
-    const log = older.session((await oldLog()).name);
-    await assert.rejects(log.replace(MANY), { name: "InvalidRequest", message: /need disk format 8/ });
-    const store = new RaftdSessionStore(older, { prefix: log.name });
-    await store.append(CHAT, TRANSCRIPT);
-    assert.deepEqual([await dataOf(log), await store.load(CHAT)], [OLD, TRANSCRIPT]);
-  }
-});

@@ -20,13 +20,6 @@ export function guardOf(options: import("./session.js").Guard & {
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options: any, advice: string, ...names: string[]): void;
-/**
- * Lets the methods of a class be callbacks, as in `keys.map(client.get, client)`: the index is not taken for options.
- * @param {{ prototype: any }} type @param {...string} names Methods that take one argument and options.
- */
-export function allowAsCallbacks({ prototype }: {
-    prototype: any;
-}, ...names: string[]): void;
 export function isObject(value: unknown): boolean;
 /** @type {Type} */
 export const TEXT: Type;

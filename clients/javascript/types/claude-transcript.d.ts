@@ -12,7 +12,7 @@ export class ClaudeTranscript {
     load(): Promise<import("./claude-agent.js").SessionStoreEntry[] | null>;
     /**
      * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
-     * again, since the batch or a part of it may have been stored.
+     * again, since the batch may have been stored.
      * @param {SessionStoreEntry[]} entries
      * @param {ClaudeTranscript} [main] For a subagent, the transcript of its conversation.
      */
@@ -20,7 +20,3 @@ export class ClaudeTranscript {
     #private;
 }
 export type SessionStoreEntry = import("./claude-agent.js").SessionStoreEntry;
-export type Message = {
-    id: string;
-    data: SessionStoreEntry;
-};

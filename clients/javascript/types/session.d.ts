@@ -32,7 +32,7 @@ export class Session {
     }): Promise<import("./entries.js").Written>;
     /**
      * Atomically replaces the entries from index `start` on, by default all, with any number of messages. Keeps the state
-     * and the TTL, and takes the entries and conditions of `write`. Beyond one write's limits it needs disk format 8.
+     * and the TTL, and takes the entries and conditions of `write`.
      * @param {(NewEntry | object)[]} entries
      * @param {RetriedOptions & Guard & { start?: number, ifExists?: boolean }} options
      */
@@ -211,7 +211,7 @@ export type MessageOptions = WriteOptions & Guard & Changes & {
 };
 /**
  * A feed
- *   from `storeRevision` plus one has every later change. It is null before release 0.6.
+ *   from `storeRevision` plus one has every later change.
  */
 export type Transcript = import("./conversation.js").Head & {
     entries: Entry[];

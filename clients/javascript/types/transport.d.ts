@@ -88,10 +88,6 @@ export type Request = {
      */
     accepts?: ((answer: Answer) => boolean) | undefined;
     /**
-     * Whether a response that would cause a failover is a result.
-     */
-    isFinal?: ((answer: Answer) => boolean) | undefined;
-    /**
      * The seconds that a node may take on purpose.
      */
     wait?: number | undefined;
