@@ -40,6 +40,7 @@ tests:
       - {series: 'raftd_check_ok{job="raftd", instance="node1", check="replica-hash"}', values: '1x99 stale 1x498 stale _ 1x838'}
       - {series: 'raftd_state_differs{job="raftd", instance="node1"}', values: '0x1440'}
       - {series: 'raftd_state_size_bytes{job="raftd", instance="node1"}', values: '1000000+400x1440'}
+      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node1"}', values: '0x1440'}
       - {series: 'raftd_state_limit_bytes{job="raftd", instance="node1"}', values: '2000000x1440'}
       - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node1", le="0.1"}', values: '0+600x199 120000+0x2 120600+600x1237'}
       - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node1", le="0.25"}', values: '0+600x1440'}
@@ -219,6 +220,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'raftd_state_size_bytes{job="raftd-a", instance="node1"}', values: '50+1x50 100x50'}
+      - {series: 'raftd_sessions_archivable_bytes{job="raftd-a", instance="node1"}', values: '0x100'}
       - {series: 'raftd_state_limit_bytes{job="raftd-a", instance="node1"}', values: '100x100'}
       - {series: 'raftd_http_responses_total{job="raftd-a", instance="node1", class="2xx"}', values: '0+6000x100'}
       - {series: 'raftd_http_responses_total{job="raftd-a", instance="node1", class="5xx"}', values: '0x49 0+6000x50'}

@@ -43,9 +43,9 @@ groups:
           summary: 'The states of the members of {{ $labels.job }} have diverged, and no majority agrees on one'
           cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
 
-      # Memory that archiving can free does not count. Nodes before 0.6 lack that metric.
+      # Memory that archiving can free does not count.
       - alert: RaftdStateFull
-        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes) > 0.99
+        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes) > 0.99
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -59,7 +59,7 @@ groups:
           sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m]))
           / sum by (job) (rate(raftd_http_responses_total[5m])) > 0.05
           and sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m])) > 1
-          unless on (job) (raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes > 0.99
+          unless on (job) (raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes > 0.99
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -137,7 +137,7 @@ groups:
           cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
 
       - alert: RaftdStateNearLimit
-        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes) > 0.8
+        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes) > 0.8
         for: 15m
         labels: {severity: warning}
         annotations:

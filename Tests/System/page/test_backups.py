@@ -69,11 +69,6 @@ def test_continuous_backup(world: World, fields: dict[str, object], ending: str)
     expect(page.locator("#backup")).to_have_text(re.compile(f"{re.escape(ending)}$"))
 
 
-@pytest.mark.parametrize("fields", [{}, {"backups": None}], ids=["absent", "null"])
-def test_older_members_report_nothing(world: World, fields: dict[str, object]) -> None:
-    expect(open_with(world, fields).locator("#backup")).to_have_count(0)
-
-
 def test_location_is_text_and_wraps(world: World) -> None:
     page = open_with(world, {"backups": NONE | {"last": last(HOSTILE + "x" * 200)}}, viewport=PHONE)
     expect(page.locator("#backup")).to_contain_text(r"<img src=x onerror=alert(1)>\u{202e}\u{7}xxx")

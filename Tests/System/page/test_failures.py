@@ -8,7 +8,7 @@ from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page, expect
 
 from .test_safety import FIND_VIOLATIONS, VISIBLE
-from .test_timeline import END, START, mark, open_with, runs, samples, spans, timeline
+from .test_timeline import END, START, mark, open_with, samples, spans, timeline
 from .world import HOSTILE, PHONE, World
 
 SECONDS = range(0, END + 1, 5)
@@ -19,7 +19,7 @@ def period(kind: str, start: float, end: float | None) -> dict:
 
 
 def additions(seconds: list[int] | range, *periods: dict) -> dict:
-    """The fields that 0.10 lacks. The total is constant."""
+    """A timeline's periods, and a constant total."""
     total = {"time": [START + 1000 * second for second in seconds], "writes": [60] * len(seconds)}
     return {"total": total, "periods": list(periods)}
 
@@ -77,21 +77,6 @@ def test_a_response_replaces_the_observations_that_it_covers(world: World) -> No
     expect(page.locator(".marks li")).to_have_text(story)
     assert shades(page) == [("no_fault_tolerance", 39, 70), ("no_leader", 5, 8)]
     assert spans(page, "total", "total") == [(0, 70), (95, 100)]
-
-
-def test_responses_of_the_last_release_erase_and_extend_nothing(world: World) -> None:
-    """A load balancer may send each request to another node."""
-    document = timeline({"a": samples(SECONDS)})
-    page = open_with(world, document)
-    expect(page.locator("figure:visible")).to_have_count(8)
-    document |= timeline({"a": samples(SECONDS)}, mark(90, "failed", "b"))
-    document |= additions(SECONDS, period("no_fault_tolerance", 90, None))
-    expect(page.locator("figure:visible")).to_have_count(10)
-    document.clear()
-    document |= timeline({"a": samples(SECONDS)}, end=200)
-    expect(page.locator(".periods")).to_have_text("No fault tolerance for 10 s")
-    expect(page.locator(".marks")).to_contain_text("failed b")
-    assert runs(page, "total", "total") == [[(second / 2, 40) for second in SECONDS]]
 
 
 def test_a_failure_stays_listed_among_many_marks_on_a_phone(world: World) -> None:

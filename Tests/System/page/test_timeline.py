@@ -29,7 +29,8 @@ def mark(second: int, kind: str, member: str) -> dict:
 
 def timeline(members: dict[str, dict | None], *marks: dict, end: int = END) -> dict:
     rows = [{"node_id": name, "samples": columns} for name, columns in members.items()]
-    return {"time": START + 1000 * end, "interval": 5000, "members": rows, "marks": list(marks)}
+    document = {"time": START + 1000 * end, "interval": 5000, "members": rows, "marks": list(marks)}
+    return document | {"total": {"time": [], "writes": []}, "periods": []}
 
 
 def open_with(world: World, document: dict, **options: object) -> Page:
@@ -63,7 +64,7 @@ def test_missing_samples_are_gaps(world: World) -> None:
     assert spans(page, "writes", "c") == []
     assert spans(page, "writes", "d") == [(20, 25), (50, 60)]
     expect(page.locator("[data-field=writes] .legend li")).to_have_text(["a 100", "b 100", "c no data", "d no data"])
-    first = ["a 100", "a 0", "a none", "a 2 ms", "a 0", "a 25 %", "a 32 MiB", "a 3"]
+    first = ["total no data", "a no data", "a 100", "a 0", "a none", "a 2 ms", "a 0", "a 25 %", "a 32 MiB", "a 3"]
     expect(page.locator(".legend li:first-child:visible")).to_have_text(first)
     expect(page.locator("[data-field=writes] .time")).to_have_text(["22:13:00", "22:13:30", "22:14:00", "22:14:30"])
     lines = page.locator("[data-field=writes] [data-member] > :first-child")
@@ -120,18 +121,17 @@ def test_a_full_hour_fits_a_phone_and_can_be_narrowed(world: World) -> None:
     expect(page.locator("[data-field=writes] .time").first).to_have_text("23:08")
 
 
-@pytest.mark.parametrize(("status", "note"), [(404, "too old to have a timeline"), (500, "Could not load")])
-def test_the_rest_works_without_a_timeline(world: World, status: int, note: str) -> None:
+def test_the_rest_works_without_a_timeline(world: World) -> None:
     page = world.open("leases")
-    page.route(ROUTE, lambda route: route.fulfill(status=status, json={}))
+    page.route(ROUTE, lambda route: route.fulfill(status=500, json={}))
     page.get_by_role("link", name="Cluster").click()
-    expect(page.locator("#timeline .note")).to_contain_text(note)
+    expect(page.locator("#timeline .note")).to_contain_text("Could not load")
     expect(page.locator("h1")).to_contain_text("Healthy.")
     expect(page.locator(".members tbody")).to_have_count(3)
     page.unroute(ROUTE)
     expect(page.locator("[data-field=writes] .legend")).to_be_visible()
     expect(page.locator("#timeline .note")).to_be_hidden()
-    world.allow_status(status)
+    world.allow_status(500)
 
 
 def test_only_the_cluster_tab_reads_the_timeline(world: World) -> None:

@@ -70,13 +70,11 @@ def test_members_show_their_indexes_votes_and_progress(world: World) -> None:
     report = world.cluster.nodes[0].get("/v1/cluster").json()
     usual = report["members"][0] | {"commit_index": 2000, "last_applied": 1990, "promoting": False}
     lost = dict.fromkeys(usual) | {"role": "silent", "address": "10.0.0.1:7001", "silent_for": 7.5}
-    older = {name: value for name, value in lost.items() if name not in ("votes", "promoting", "term", "commit_index")}
     learner = usual | {"role": "learner", "votes": False, "commit_index": 600, "last_applied": 500}
     roles = {
         "leader": usual | {"role": "leader"},
         "voter": lost | {"votes": True},
         "learner": lost | {"votes": False},
-        "": older,
         "learner, 25 % of the log applied": learner,
         "learner, joining, 25 % of the log applied, 3 MiB of contents missing": learner
         | {"promoting": True, "contents_missing": 3 << 20},
@@ -84,8 +82,8 @@ def test_members_show_their_indexes_votes_and_progress(world: World) -> None:
     report["members"] = [member | {"node_id": f"node{number}"} for number, member in enumerate(roles.values())]
     page = world.open(report=report)
     expect(page.locator("td[data-label=Role]")).to_have_text(list(roles))
-    expect(page.locator("td[data-label='Commit index']")).to_have_text(["2,000", "", "", "", "600", "600"])
-    expect(page.locator("td[data-label='Applied index']")).to_have_text(["1,990", "", "", "", "500", "500"])
+    expect(page.locator("td[data-label='Commit index']")).to_have_text(["2,000", "", "", "600", "600"])
+    expect(page.locator("td[data-label='Applied index']")).to_have_text(["1,990", "", "", "500", "500"])
 
 
 def test_members_show_their_round_trip_and_backlog(world: World) -> None:

@@ -20,7 +20,7 @@ const LINE_STYLES = 6;
 
 const clockTime = (time) => new Date(time).toISOString().slice(11, 19);
 const seriesOf = ({ isTotal }, { series, total }) =>
-  (isTotal ? [{ name: "total", index: null, samples: total ?? [] }] : series);
+  (isTotal ? [{ name: "total", index: null, samples: total }] : series);
 
 /** The charts share a period and a cursor. Their plots are never replaced, so that they keep the focus. */
 class Charts {
@@ -72,18 +72,13 @@ class Charts {
 
   draw() {
     const { failure, end } = timeline;
-    const problem = failure?.status === 404 ? "The node that responded is too old to have a timeline." : null;
-    showNote(this.note, failure ? problem ?? explain(failure) : "", failure);
+    showNote(this.note, failure ? explain(failure) : "", failure);
     this.buttons.forEach((button, index) =>
       button.setAttribute("aria-pressed", CHARTED_SECONDS[index] === this.seconds));
     this.grid.hidden = end === null;
     if (end === null) return;
     this.shown = timelineWindow(this.seconds);
-    for (const { chart, element, plot, cursor } of this.figures) {
-      // A node of 0.10 reports neither the total nor failures.
-      element.hidden = !this.shown.total && (chart.isTotal || chart.field === "failures");
-      plot.replaceChildren(plotOf(chart, this.shown, cursor));
-    }
+    for (const { chart, plot, cursor } of this.figures) plot.replaceChildren(plotOf(chart, this.shown, cursor));
     update(this.story.firstChild, el("div", {}, markList(this.shown), periodLegend(this.shown)));
     this.point(this.cursor);
   }

@@ -8,7 +8,7 @@ function visible(text, kept = "") {
   });
 }
 
-/** Empty for a missing value, as from a member that is unreachable or runs an older release. */
+/** Empty for a missing value, as from a member that is unreachable. */
 const told = (value, format) => (value === null || value === undefined ? "" : format(value));
 
 const number = (value, digits = 0) => value.toLocaleString("en", { maximumFractionDigits: digits });

@@ -1,10 +1,9 @@
 // The members' figures of the last hour. Times are Unix times in milliseconds, by the nodes' clocks.
 
 /** All that `/v1/cluster/timeline` has returned since the page was opened, since a member loses its samples when it
-    stops. `series` has the samples by member, and `marks` the marks by ID. `total` has the cluster's samples, and is
-    null while only nodes of 0.10 have responded. */
+    stops. `series` has the samples by member, and `marks` the marks by ID. `total` has the cluster's samples. */
 const timeline = {
-  end: null, interval: 0, members: [], series: new Map(), total: null, marks: new Map(), periods: [], failure: null,
+  end: null, interval: 0, members: [], series: new Map(), total: [], marks: new Map(), periods: [], failure: null,
 };
 let nextTimelineRead = 0;
 
@@ -24,16 +23,16 @@ async function readTimeline() {
 }
 
 function mergeTimeline(response) {
-  const { time: end, interval, members, marks, total, periods } = response;
+  const { time: end, interval, members, marks, total } = response;
   const isRecent = ({ time }) => time >= end - 1000 * CHARTED_SECONDS.at(-1);
   for (const { node_id: name, samples: columns } of members) {
     const samples = samplesOf(columns).map((sample, index) => ({ ...sample, isFirst: index === 0 }));
     timeline.series.set(name, extended(timeline.series.get(name), samples));
   }
   for (const [name, samples] of timeline.series) timeline.series.set(name, samples.filter(isRecent));
-  if (total) timeline.total = extended(timeline.total, samplesOf(total)).filter(isRecent);
+  timeline.total = extended(timeline.total, samplesOf(total)).filter(isRecent);
   for (const period of timeline.periods) period.isOngoing = false;
-  if (periods) replaceObservations(response);
+  replaceObservations(response);
   timeline.periods = timeline.periods.filter((period) => isRecent({ time: period.end }));
   for (const mark of [...marks, ...startMarks()]) {
     // A member that was away records a change late.
@@ -89,10 +88,10 @@ function timelineWindow(seconds) {
     .map(([name, samples], index) => ({ name, index, samples: samples.filter(isShown) }))
     .filter(({ name, samples }) => samples.length > 0 || timeline.members.includes(name));
   const marks = [...timeline.marks.values()].filter(isShown).sort((one, other) => one.time - other.time);
-  const total = timeline.total?.filter(isShown);
+  const total = timeline.total.filter(isShown);
   const periods = timeline.periods.filter((period) => period.end >= end - 1000 * seconds && period.start <= end);
   const times = [
-    ...[...series.flatMap(({ samples }) => samples), ...(total ?? []), ...marks].map(({ time }) => time),
+    ...[...series.flatMap(({ samples }) => samples), ...total, ...marks].map(({ time }) => time),
     ...periods.map((period) => Math.max(period.start, end - 1000 * seconds)),
   ];
   const start = times.reduce((earliest, time) => Math.min(earliest, time), end - 12 * interval);

@@ -34,7 +34,7 @@ function members(report, expanded, toggle) {
   const columns = columnsOf(
     "Node", "Health:health", "Role:role", "Term:number", "Commit index:number", "Applied index:number", "Lag:number",
     "Fsync p99:number", "Disk free:number", "State size:number");
-  const committed = Math.max(...members.map((member) => member.commit_index ?? member.last_applied ?? 0));
+  const committed = Math.max(...members.map((member) => member.commit_index ?? 0));
   const rows = members.map((member) => {
     const isExpanded = expanded.has(member.node_id);
     const button = el("button", {
@@ -69,7 +69,7 @@ function isAbout(name, message) {
 /** `committed` is the cluster's commit index. */
 function roleOf(member, committed) {
   const { role, votes, promoting, last_applied: applied, contents_missing: missing } = member;
-  if (role === "silent") return told(votes, () => (votes ? "voter" : "learner"));
+  if (role === "silent") return votes ? "voter" : "learner";
   // A deposed leader may not know it yet.
   if (role === "leader" && member.node_id === report.leader_id) return el("strong", { class: "leader" }, role);
   if (role !== "learner" && !promoting) return role;
@@ -113,9 +113,7 @@ function contentsOf({ contents_size: size, contents_missing: missing, contents_g
   return texts.filter(Boolean).join(", ");
 }
 
-/** One line, or nothing if the member is too old to report backups. */
 function lastBackup({ backups }) {
-  if (!backups) return null;
   const { last, interval, overdue, running } = backups;
   const summary = last
     ? ["Last backup: ", age(last.time), `, revision ${last.revision}, ${bytes(last.size)}, in `,

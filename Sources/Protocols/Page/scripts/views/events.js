@@ -26,7 +26,7 @@ function mostImportant(rows) {
 /** Unless all are shown, a row combines the events with the same message, and has the period in which they occurred. */
 function events({ events }, showsAll, toggle) {
   const columns = columnsOf("Time (UTC)", "Node", "Event:message rest");
-  const all = (events ?? []).map((event) => ({ ...event, first: event.time, nodes: [event.node_id] }));
+  const all = events.map((event) => ({ ...event, first: event.time, nodes: [event.node_id] }));
   const combined = [...new Set(all.map((event) => event.message))]
     .map((message) => all.filter((event) => event.message === message))
     .map((repeats) => ({ ...repeats[0], first: repeats.at(-1).time, nodes: repeats.map((event) => event.node_id) }));
@@ -39,7 +39,7 @@ function events({ events }, showsAll, toggle) {
     [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message),
       nodes.length > 1 && soft(` ×${nodes.length}`)],
   ]));
-  const none = el("p", { class: "soft" }, events ? "No events." : "Loading …");
+  const none = el("p", { class: "soft" }, "No events.");
   const more = all.length > important.length &&
     el("button", { class: "button more", onclick: toggle }, showsAll ? "Show fewer" : `Show all ${all.length} events`);
   return el("section", {}, el("h2", {}, "Events"), rows.length > 0 ? table(columns, "events", rows) : none, more);
