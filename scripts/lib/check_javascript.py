@@ -14,7 +14,7 @@ from testbed.javascript import CLIENT, with_tools
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
-SOURCES = ["src", "tests", "../../examples/worker.js", "../../deploy/k6"]
+SOURCES = ["src", "tests", "../../examples/worker.js", "../../deploy/k6", "../../Benchmarks/benchmarks/jobs"]
 PAGE = sorted(map(str, (REPOSITORY / "Sources/Protocols/Page/scripts").rglob("*.js")))
 CHAT = REPOSITORY / "examples" / "chat" / "index.html"
 

@@ -1,1 +1,1 @@
-"""The job queue, beside arq and Procrastinate, and at scale."""
+"""The job queue, beside NATS JetStream, BullMQ and arq, and at scale."""

@@ -1,89 +1,83 @@
-"""Usage: scripts/measure/jobs [--rounds N] [--jobs N] [--record]
-       scripts/measure/jobs --scale
+"""Usage: scripts/measure/jobs [--parts PART...] [--baseline REVISION FOLDER] [--rounds N] [--record]
 
-Runs empty jobs through one asyncio worker with a concurrency of 16: on three raftd nodes, with arq on one Redis with
-`appendfsync always`, and with Procrastinate on one PostgreSQL. arq polls every 10 ms. `raftd-lease` has a handler that
-uses `job.lease`, which costs a new lease for each job. The rate is that of a backlog. The delay is from the call that
-adds a job to the start of its handler, while the worker is idle. Exit status 1 unless raftd has the highest rate, and
-a delay within 1.25 times the best. With --scale: the cost of a job with 1 and 50 workers, and with 1,000 and 100,000
-waiting jobs; exit status 1 if it grows by more than half. The other servers are installed with micromamba.
+Runs empty jobs through workers in Python and JavaScript, on three raftd nodes. `rate` is that of one worker with a
+concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, BullMQ and arq. `delay` is the time from
+the call that adds a job to the start of its handler in an idle worker, whose median must not exceed the baseline's.
+`cost` is the CPU time of a job, which may grow by half in a large backlog, with 50 workers, and with a concurrency of
+1,000. `idle` counts the writes of idle workers, which must be 0. Exit status 1 if a goal is missed. All parts take
+about four minutes. docs/benchmarks/README.md has the method.
 """
 
 import argparse
-import asyncio
-import json
-import subprocess
-import sys
+from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
-from testbed import databases
-from testbed.cluster import Cluster
-from testbed.figures import markdown_head, markdown_row, median
-from testbed.packages import ENVIRONMENTS, pins
-from testbed.programs import REPOSITORY, Programs
+from testbed.history import check_out
+from testbed.packages import pins, require_debian
+from testbed.programs import Programs
 from testbed.running import Arguments, run
 
-from benchmarks import comparisons, database_peers, records
-from benchmarks.comparisons import Comparison
-from benchmarks.jobs import scale
-from benchmarks.rounds import interleave
+from benchmarks import database_peers, records
+from benchmarks.jobs import scale, speed
+from benchmarks.jobs.trial import LANGUAGES, Contender, Load, raftd_nodes
+from benchmarks.peers import binaries as peer_binaries
 
-DELAY_SAMPLES = 100
-FIGURES = {"rate": "jobs a second", "delay_ms": "ms from adding to starting", "cpu_ms": "worker's CPU ms per job"}
-PEERS = ["arq", "procrastinate"]
+PARTS = ["rate", "delay", "cost", "idle"]
+
+
+def parse() -> argparse.Namespace:
+    parser = Arguments(__doc__)
+    add = parser.add_argument
+    add("--parts", nargs="+", choices=PARTS, default=PARTS, help="(default: all)")
+    add("--baseline", nargs=2, metavar=("REVISION", "FOLDER"), help="for `delay`: a release and its binaries")
+    add("--rounds", type=int, default=3, metavar="N", help="default: 3")
+    add("--jobs", type=int, default=10_000, metavar="N", help="of a run in a backlog (default: 10,000)")
+    add("--samples", type=int, default=100, metavar="N", help="of a run with single jobs (default: 100)")
+    add("--backlog", type=int, default=100_000, metavar="N", help="the large one (default: 100,000)")
+    add("--idle", type=float, default=35, metavar="SECONDS", help="default: 35")
+    records.add_option(parser, "jobs")
+    options = parser.parse_args()
+    if min(options.rounds, options.jobs, options.samples, options.backlog, options.idle) <= 0:
+        parser.error("counts and times must be above 0")
+    return options
 
 
 def main() -> int:
-    parser = Arguments(__doc__)
-    parser.add_argument("--rounds", type=int, default=5, metavar="N", help="default: 5")
-    parser.add_argument("--jobs", type=int, default=2000, metavar="N", help="of each round (default: 2,000)")
-    parser.add_argument("--scale", action="store_true", help="measure raftd alone, at scale")
-    records.add_option(parser, "jobs")
-    options = parser.parse_args()
-    with TemporaryDirectory() as folder, Cluster.on_free_ports(Programs.find(), Path(folder)) as cluster:
-        cluster.start()
-        cluster.wait_upgraded()
-        is_met = asyncio.run(scale.measure(cluster)) if options.scale else compare(cluster, options)
-    print(f"\nThe goal is {'met' if is_met else 'MISSED'}.")
-    return 0 if is_met else 1
-
-
-def environment() -> Path:
-    """Returns the interpreter of the contenders."""
-    folder = ENVIRONMENTS / "queue-peers"
-    uv = [sys.executable, "-m", "uv", "--quiet"]
-    subprocess.run([*uv, "venv", "--allow-existing", "--python", sys.executable, str(folder)], check=True)
-    packages = ["--editable", str(REPOSITORY / "clients" / "python"), *pins("queue-peers")]
-    subprocess.run([*uv, "pip", "install", "--python", str(folder), *packages], check=True)
-    return folder / "bin" / "python"
-
-
-def compare(cluster: Cluster, options: argparse.Namespace) -> bool:
-    contender = [str(environment()), str(Path(__file__).with_name("contender.py"))]
-    postgres = database_peers.postgres_programs()
-    redis = database_peers.redis_server()
-    with databases.postgres(postgres) as postgres_url, databases.redis(redis) as redis_url:
-        nodes = [node.url for node in cluster.nodes]
-        urls = {"raftd": nodes, "raftd-lease": nodes, "arq": [redis_url], "procrastinate": [postgres_url]}
-        runs: dict[str, list[dict[str, float]]] = {system: [] for system in urls}
-        for number, system in interleave(list(urls), options.rounds):
-            command = [*contender, system, str(options.jobs), str(DELAY_SAMPLES), *urls[system]]
-            runs[system].append(result := json.loads(subprocess.check_output(command)))
-            print(f"round {number + 1}, {system}:", *(f"{name} {value:.2f}" for name, value in result.items()))
-    medians = {name: {system: median([each[name] for each in runs[system]]) for system in runs} for name in FIGURES}
-    print(markdown_head(f"Medians of {options.rounds} rounds", "", *runs))
-    for name, title in FIGURES.items():
-        print(markdown_row(title, *(f"{each:,.{0 if name == 'rate' else 2}f}" for each in medians[name].values())))
-    rate, delay = [
-        Comparison(FIGURES[name], unit, medians[name]["raftd"], {peer: medians[name][peer] for peer in PEERS})
-        for name, unit in [("rate", "/s"), ("delay_ms", "ms")]
-    ]
+    options = parse()
+    require_debian("nodejs")
+    binaries = {"raftd": Programs.find().raftd}
+    warm_up = options.jobs // 5 or 1
+    drain = Load(options.jobs, warm_up, backlog=options.jobs + warm_up)
+    trickle = Load(options.samples, options.samples // 5 or 1)
+    record: dict[str, Any] = {}
+    goals = {}
+    if {"rate", "delay"} & set(options.parts):
+        binaries |= peer_binaries.find(["nats"], None) | {"redis": database_peers.redis_server()}
+        with speed.contenders(binaries) as systems, ExitStack() as stack:
+            if "rate" in options.parts:
+                goals["rate"] = speed.rate(systems, drain, options.rounds, record)
+            if "delay" in options.parts:
+                systems |= baseline(stack, *options.baseline) if options.baseline else {}
+                goals["delay"] = speed.delay(systems, trickle, options.rounds, record)
+    if "cost" in options.parts:
+        goals["cost"] = scale.cost(binaries["raftd"], drain, trickle, options.backlog, options.rounds, record)
+    if "idle" in options.parts:
+        goals["idle"] = scale.idle(binaries["raftd"], options.idle, record)
     if options.record:
-        servers = {"raftd": Programs.find().raftd, "postgresql": postgres / "postgres", "redis": redis}
-        versions = records.environment(servers)["versions"]
-        comparisons.record(options.record, [rate, delay], versions=versions, packages=pins("queue-peers"), runs=runs)
-    return rate.advantage > 1 and delay.advantage >= 1 / 1.25
+        environment = records.environment(binaries | {"node": Path("node")})
+        details = {"packages": pins("queue-peers") + pins("arq"), "baseline": options.baseline and options.baseline[0]}
+        records.write(options.record, environment | details | record)
+    missed = [part for part, is_met in goals.items() if not is_met]
+    print(f"\nMISSED: {', '.join(missed)}" if missed else "\nThe goals are met.")
+    return 1 if missed else 0
+
+
+def baseline(stack: ExitStack, revision: str, folder: str) -> dict[str, Contender]:
+    checkout = check_out(revision, Path(stack.enter_context(TemporaryDirectory())))
+    nodes = stack.enter_context(raftd_nodes(Path(folder, "raftd").resolve()))
+    return {f"{language}, baseline": Contender.of_raftd(nodes, language, checkout) for language in LANGUAGES}
 
 
 if __name__ == "__main__":

@@ -25,8 +25,9 @@ STREAMS: dict[str, dict[str, Any]] = {
     },
     # The default limit on consumers would end the ramp of scripts/measure/streams before NATS saturates.
     "append": {"name": "logs", "subjects": ["log.*"], "max_consumers": 100_000},
+    "jobs": {"name": "jobs", "subjects": ["jobs"], "retention": "workqueue"},
 }
-"""By the load generator's operation."""
+"""By workload."""
 
 
 class NatsSystem(System):
