@@ -56,7 +56,7 @@ struct APIWorld {
         return "\(response.status.code) \(String(decoding: response.body, as: UTF8.self))"
     }
 
-    mutating func upgrade(to format: FormatFile.LogContents = .backups) { _ = answer(.write(.upgrade(to: format))) }
+    mutating func upgrade(to format: DiskFormat = .v7) { _ = answer(.write(.upgrade(to: format))) }
 
     mutating func expire() { _ = answer(.write(.expireSessions)) }
 

@@ -13,7 +13,7 @@ import Testing
         var race: (target: String, write: String)?
         private var spooled: [UInt8] = []
 
-        init() { world.upgrade(to: .format8) }
+        init() { world.upgrade(to: .v8) }
 
         func send(_ requests: [HTTPClientRequest]) throws -> [HTTPClientResponse] {
             try requests.map { request in

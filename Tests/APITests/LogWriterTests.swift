@@ -72,7 +72,7 @@ struct LogWriterTests {
         let call = try Routes.of().call(
             "POST /v1/sessions/r", ["Content-Type: application/json"], body: Array(body.utf8))
         guard case .write(let operation, _) = call.question else { throw NoRequest(text: body) }
-        #expect(operation.requiredFormat == .format8)
+        #expect(operation.requiredFormat == .v8)
     }
 
     @Test("Reads report the store's revision, and a watch can name exactly one log")

@@ -47,7 +47,7 @@ final class StreamWorld: ReplicaClient, StreamEnvironment {
     private var barriers: [(Answer) -> Void] = []
     private var tick: (() -> Void)?
 
-    init() { api.upgrade(to: .format8) }
+    init() { api.upgrade(to: .v8) }
 
     @discardableResult
     func ask(_ line: String, _ body: String? = nil, _ fields: [String] = []) throws -> String {

@@ -14,7 +14,7 @@ import Tiers
         /// Runs once, before the first request whose target ends with the text.
         var race: (target: String, action: () throws -> Void)?
 
-        init() { world.upgrade(to: .format9) }
+        init() { world.upgrade(to: .v9) }
 
         func send(_ requests: [HTTPClientRequest]) throws -> [HTTPClientResponse] {
             try requests.map { request in

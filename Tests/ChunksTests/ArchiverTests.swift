@@ -46,7 +46,7 @@ extension TestNode {
 }
 
 struct ArchiverTests {
-    private func node(voters: Int = 1, format: FormatFile.LogContents = .newest, maxSize: UInt64 = .max) -> TestNode {
+    private func node(voters: Int = 1, format: DiskFormat = .newest, maxSize: UInt64 = .max) -> TestNode {
         TestNode(voters: voters, format: format) { contents, archive in
             contents.maxSize = maxSize
             archive.idleMilliseconds = 100
@@ -113,7 +113,7 @@ struct ArchiverTests {
     }
 
     @Test func batchesThatAreVoidedBecomeRare() throws {
-        let node = node(format: .format8)
+        let node = node(format: .v8)
         node.apply(TestNode.write("a", Array(repeating: 3000, count: 60)))
         node.concurrent = [TestNode.write("a", [10], truncation: 59)]
         node.run(seconds: 60)

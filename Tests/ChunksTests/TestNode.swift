@@ -59,7 +59,7 @@ final class TestNode {
     private var nextRequest: ClientRequest.ID = 0
 
     init(
-        voters: Int = 1, format: FormatFile.LogContents = .newest,
+        voters: Int = 1, format: DiskFormat = .newest,
         _ change: (inout ContentsSettings, inout ArchiveSettings) -> Void = { _, _ in }
     ) {
         var contents = ContentsSettings()

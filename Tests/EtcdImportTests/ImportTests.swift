@@ -14,7 +14,7 @@ import Tiers
         #expect(store.state.etcdRevision == model.revision)
         #expect(store.state.keyspace.compacted == 3)
         #expect(store.state.keyspace.keys(ofLease: -2) == [Array("a".utf8)])
-        #expect(store.state.logContents == .backups)
+        #expect(store.state.diskFormat == .v7)
         #expect(!store.isHistoryCut)
     }
 

@@ -100,7 +100,7 @@ import Tiers
         let write = RequestOp.together([.set("a")] + Array(repeating: sorted, count: 20))
         #expect(throws: EtcdError.self) { try store.state.checkCostBeforeLogging(of: write) }
         #expect(store.write(write).error == nil)
-        store.apply(.upgrade(to: .backups))
+        store.apply(.upgrade(to: .v7))
         #expect(throws: Never.self) { try store.state.checkCostBeforeLogging(of: write) }
         let revision = store.state.etcdRevision
         #expect(store.write(write).error?.message.contains("cost limit of 250000") == true)

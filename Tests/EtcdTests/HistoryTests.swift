@@ -14,7 +14,7 @@ import Tiers
 
     init() {
         store.configure(Self.instances)
-        store.apply(.upgrade(to: .backups))
+        store.apply(.upgrade(to: .v7))
     }
 
     private func publish(_ limit: UInt64, by member: Int = 0) {

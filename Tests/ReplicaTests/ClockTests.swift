@@ -11,7 +11,6 @@ import Testing
     private static func cluster(nodes: Int) throws -> Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         try #require(
             simulation.run(withinMilliseconds: 5000) {

@@ -9,7 +9,6 @@ extension Simulation {
         var settings = SimulationSettings()
         settings.nodes = count
         settings.hasSeveralClusters = true
-        settings.publishesAttributes = true
         settings.replica.loneStartMilliseconds = ReplicaSettings.loneStartMillisecondsOfCluster
         let simulation = Simulation(settings, seed: seed)
         for node in simulation.nodes { node.peers = [] }

@@ -11,7 +11,6 @@ extension Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
         settings.founders = founders
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings, seed: seed)
         for node in simulation.nodes.dropFirst(founders) {
             node.joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)

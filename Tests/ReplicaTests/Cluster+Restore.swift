@@ -11,7 +11,7 @@ extension Simulation {
         loseDisk(of: place)
         let node = nodes[place]
         let format = FormatFile(
-            nodeID: node.nodeID, instance: random.nextID(), clusterID: random.nextID(), logContents: .newest)
+            nodeID: node.nodeID, instance: random.nextID(), clusterID: random.nextID(), diskFormat: .newest)
         let member = Member(number: 1, nodeID: node.nodeID, address: node.address, instance: format.instance)
         let position = LogPosition(index: backup.lastApplied + 1_000, term: backup.position.term + 1)
         let configuration = Configuration(clusterID: format.clusterID, members: [member])

@@ -24,7 +24,6 @@ import Tiers
     func promisesHoldWhereMachinesMove(seed: UInt64) throws {
         var trial = trial(seed, milliseconds: 3_000)
         trial.settings.moves = true
-        trial.settings.publishesAttributes = true
         let simulation = Simulation(trial.settings, seed: seed)
         for time in [1_500, 4_000] as [UInt64] {
             simulation.after(milliseconds: time) { simulation in

@@ -16,7 +16,7 @@ private struct ArchivedStore {
     init() {
         state.configuration = Configuration(
             clusterID: Self.voter, members: [Member(number: 1, nodeID: "n", address: "n:1", instance: Self.voter)])
-        state.run(.upgrade(to: .format8))
+        state.run(.upgrade(to: .v8))
         (limits.packBytes, limits.takesShortTails) = (2048, true)
     }
 
@@ -114,7 +114,7 @@ struct ArchiveTests {
 
     @Test("No outcome, answer or event shows that entries are archived", .slow, arguments: 1...6 as ClosedRange<UInt64>)
     mutating func transparent(seed: UInt64) throws {
-        if seed > 2 { store.state.run(.upgrade(to: .format9)) }
+        if seed > 2 { store.state.run(.upgrade(to: .v9)) }
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> UInt64 { random.next() % bound }
         func name() -> UInt8 { 0x61 + UInt8(below(4)) }
@@ -178,7 +178,7 @@ struct ArchiveTests {
             store.commit(store.archiving(0x61))
         }
         #expect(store.merging().command.isEmpty)
-        store.state.run(.upgrade(to: .format9))
+        store.state.run(.upgrade(to: .v9))
         let outdated = store.merging()
         store.run(Self.write([], truncation: 15))
         let (expected, size) = (store.contents(), store.state.contentBytes)
@@ -191,7 +191,7 @@ struct ArchiveTests {
 
     @Test("An archived stage survives a snapshot and becomes part of its log", arguments: [0, 2] as [UInt64])
     mutating func stages(first: UInt64) throws {
-        store.state.run(.upgrade(to: .format9))
+        store.state.run(.upgrade(to: .v9))
         store.run(Self.write(["1", "2", "3"]))
         var twin = store
         for count: UInt64 in 0..<3 {

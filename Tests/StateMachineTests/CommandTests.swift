@@ -105,7 +105,7 @@ struct CommandTests {
         Command(.token(.revoke(name: [0x61])), requestID: request),
         Command(.token(.open)),
         Command(.compareHashes),
-        Command(.upgrade(to: .upgrades)),
+        Command(.upgrade(to: .v6)),
         Command(.backup(.begin(id: 1, interval: 2))), Command(.backup(.renew(id: 1, revision: nil))),
         Command(.backup(.complete(id: 1, revision: 2, size: 3, location: "süß", isScheduled: true))),
         Command(.backup(.cancel(id: .max))), Command(.backup(.expire(id: 1, renewedAt: 2))),

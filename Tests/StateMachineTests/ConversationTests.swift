@@ -37,7 +37,7 @@ import Tiers
         apply(.session(SessionCommand([0x61], .fork(to: [0x62]))))
         #expect(
             summary?.revision == 0 && [[0x61], [0x62]].allSatisfy { state.sessionLogs.get($0)?.header == .implied })
-        apply(.upgrade(to: .backups))
+        apply(.upgrade(to: .v7))
         #expect(summary?.revision == 1 && summary?.changedAt == 1000)
         let stale = Self.write { $0.condition = .matchesAny(revisions: [0]) }
         #expect(apply(stale) == .session(.revisionMismatch(current: 1)))
@@ -63,7 +63,7 @@ import Tiers
     }
 
     @Test mutating func importedLogsAreListedByTheirOwnTime() {
-        apply(.upgrade(to: .format8))
+        apply(.upgrade(to: .v8))
         for (name, time) in [(1, 20), (2, 30), (3, 10), (4, 20)] as [(UInt8, UInt64)] {
             let stage = StageReference(id: [0x73], count: 0)
             var write = SessionWrite()
@@ -102,7 +102,7 @@ import Tiers
         let stage = StageReference(id: [0x73], count: 0)
         imported.staged = stage
         imported.changedAt = 5000
-        apply(.upgrade(to: .format9))
+        apply(.upgrade(to: .v9))
         run(1, .write(write), at: 9000)
         run(2, .write(write), at: 9_000_000)
         state = try state.restored()
@@ -146,7 +146,7 @@ import Tiers
     {
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> UInt64 { random.next() % bound }
-        apply(.upgrade(to: .backups))
+        apply(.upgrade(to: .v7))
         for round in 0..<150 {
             let name = [UInt8(0x61 + below(3))]
             let next = state.sessionLogs.get(name)?.next ?? 0

@@ -98,7 +98,7 @@ struct IdempotencyTableTests {
             (100..<200).map { log.apply(put(1), key: named("\($0)"), at: time) }.filter { $0 != .retryTableFull }
         }
         #expect(outcomes(at: 0).count == 3)
-        log.apply(.upgrade(to: .format8), at: 0)
+        log.apply(.upgrade(to: .v8), at: 0)
         let accepted = outcomes(at: 0)
         #expect(accepted.count == 48)
         #expect(outcomes(at: minute - 1) == accepted)

@@ -156,7 +156,7 @@ import Tiers
         for number in 0..<Lease.maximumKeys { #expect(put("\(number)") != .lease(.tooManyKeys)) }
         #expect(machine.apply(Self.put("7")) != nil, "it stays from now on")
         #expect(put("more") == .lease(.tooManyKeys), "older programs would not take it")
-        #expect(machine.apply(.upgrade(to: .upgrades)) == .noted)
+        #expect(machine.apply(.upgrade(to: .v6)) == .noted)
         #expect(put("more") != .lease(.tooManyKeys))
         #expect(put("more") != .lease(.tooManyKeys), "it has its place already")
         #expect(put("one too many") == .lease(.tooManyKeys))

@@ -30,7 +30,7 @@ struct PurgeTests {
     private var delete: Operation { .delete(key: secret, condition: .none) }
     private var hasSecret: Bool { BytePattern(secret).isIn(state.encodedSnapshot[...]) }
 
-    init() { state.run(.upgrade(to: .format8)) }
+    init() { state.run(.upgrade(to: .v8)) }
 
     private mutating func runPurge() throws {
         state.run(.purge(.run(mark: state.purges.mark.index, includesHistory: false)))
@@ -43,7 +43,7 @@ struct PurgeTests {
     }
 
     @Test mutating func theNewestRemovedDisksSurviveASnapshot() throws {
-        state.run(.upgrade(to: .format9))
+        state.run(.upgrade(to: .v9))
         let disks = (0...RemovedDisks.maximumCount).map {
             Identity(nodeID: "n\($0)", instance: InstanceID(high: 1, low: UInt64($0)))
         }

@@ -8,7 +8,7 @@ import Tiers
     private var log = Applied()
     private var mode: SearchMode = .substring
 
-    init() { log.apply(.upgrade(to: .format9)) }
+    init() { log.apply(.upgrade(to: .v9)) }
 
     private mutating func write(_ name: String, _ messages: [String], isOpaque: Bool = false) {
         var write = SessionWrite()

@@ -24,13 +24,13 @@ struct SessionCostTests {
 
     @Test("Snapshots store forks once, but not before disk format 8")
     mutating func forks() throws {
-        state.run(.upgrade(to: .backups))
+        state.run(.upgrade(to: .v7))
         run(Self.write(512, of: 2500))
         for name: UInt8 in [0x61, 0x62, 0x79, 0x7A] { run(.fork(to: [name])) }
         run(.trim(before: 100), on: 0x61)
         run(Self.write(3, truncation: 400), on: 0x79)
         #expect(state.encodedSnapshot.count > 3 * state.contentBytes)
-        state.run(.upgrade(to: .format8))
+        state.run(.upgrade(to: .v8))
         let (snapshot, restored) = (state.encodedSnapshot, try state.restored())
         #expect(snapshot.count < state.approximateBytes && restored.contentBytes == state.contentBytes)
         #expect(restored.encodedSnapshot == snapshot)
@@ -49,7 +49,7 @@ struct SessionCostTests {
 
     @Test("A snapshot keeps a log's writer and its closure")
     mutating func status() throws {
-        state.run(.upgrade(to: .format8))
+        state.run(.upgrade(to: .v8))
         state.run(.lease(.grant(name: [0x6C], owner: [0x6F], value: [], milliseconds: 1000)))
         let claim = LeaseClaim(name: [0x6C], token: state.lastApplied)
         var write = SessionWrite()

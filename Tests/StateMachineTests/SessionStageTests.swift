@@ -9,7 +9,7 @@ import Testing
     private var state = StateMachine()
     private var time: UInt64 = 1000
 
-    init() { apply(.upgrade(to: .format8)) }
+    init() { apply(.upgrade(to: .v8)) }
 
     @discardableResult
     private mutating func apply(_ operation: Operation) -> Outcome? {
@@ -52,7 +52,7 @@ import Testing
         #expect(state.sessionLogs.hash == plain.state.sessionLogs.hash)
         #expect(state.contentBytes == plain.state.sessionLogs.bytes)
         #expect(try state.restored().contentBytes == state.contentBytes)
-        #expect(staged.requiredFormat == .format8 && Self.stage().requiredFormat == .format8)
+        #expect(staged.requiredFormat == .v8 && Self.stage().requiredFormat == .v8)
     }
 
     @Test mutating func theHighestFirstIndexSurvivesASnapshot() throws {

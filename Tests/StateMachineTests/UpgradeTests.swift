@@ -21,7 +21,7 @@ import Testing
     @Test(arguments: [false, true])
     func aLostLeaseIsNotKeptForWhoeverRepeats(isUpgraded: Bool) {
         var log = Applied()
-        if isUpgraded { #expect(log.apply(.upgrade(to: .upgrades)) == .noted) }
+        if isUpgraded { #expect(log.apply(.upgrade(to: .v6)) == .noted) }
         let lost = LeaseClaim(name: [0x61], token: 1)
         #expect(log.apply(Self.put(under: lost), key: Self.key) == .leaseLost)
         let next = Self.granted(&log)
@@ -33,7 +33,7 @@ import Testing
 
     @Test func whoRepeatsALastWriteEndsHisOwnLease() {
         var log = Applied()
-        log.apply(.upgrade(to: .upgrades))
+        log.apply(.upgrade(to: .v6))
         let first = log.apply(Self.put(under: Self.granted(&log), ends: true), key: Self.key)
         #expect(log.machine.lease([0x61]) == nil)
         #expect(log.apply(Self.put(under: Self.granted(&log), ends: true), key: Self.key) == first)
@@ -44,11 +44,11 @@ import Testing
         var log = Applied()
         log.put("k", "v")
         let before = log.machine.hash
-        log.apply(.upgrade(to: .upgrades))
+        log.apply(.upgrade(to: .v6))
         #expect(log.machine.hash != before)
         var (encoder, decoder) = (SnapshotEncoder(log.machine), SnapshotDecoder())
         while let bytes = encoder.next() { try decoder.add(bytes[...]) }
-        #expect(try decoder.finish().0.logContents == .upgrades)
+        #expect(try decoder.finish().0.diskFormat == .v6)
     }
 
     /// A request has the fingerprint that the members can find.
@@ -63,14 +63,14 @@ import Testing
     }
 
     /// Otherwise, copies of a request that arrive before and after the voter's announcement would count as different.
-    @Test(arguments: [.first] + FormatFile.LogContents.holdable, [Release.withTokens, .withUpgrades])
-    func anUnannouncedVoterCountsAsOldOnlyBeforeAnUpgrade(format: FormatFile.LogContents, end: Release) {
+    @Test(arguments: [.first] + DiskFormat.holdable, [Release.withTokens, .withUpgrades])
+    func anUnannouncedVoterCountsAsOldOnlyBeforeAnUpgrade(format: DiskFormat, end: Release) {
         var log = Applied()
         let instance = InstanceID(high: 1, low: 1)
         let voter = Member(number: 1, nodeID: "n1", address: "a:1", instance: instance, isLearner: false)
         log.apply(.configuration, ConfigurationCodec.encode(Configuration(clusterID: instance, members: [voter])))
-        if format != .first { log.apply(.upgrade(to: format)) }
+        if format != .v2 { log.apply(.upgrade(to: format)) }
         let key = IdempotencyKey(scope: [1], fingerprint: 4, formerFingerprints: [.init(3, before: end)])
-        #expect(log.machine.asRecorded(key).fingerprint == (format == .first ? 3 : 4))
+        #expect(log.machine.asRecorded(key).fingerprint == (format == .v2 ? 3 : 4))
     }
 }

@@ -263,6 +263,13 @@ public struct ClusterHealth {
 
     // MARK: The document
 
+    private var formatHold: String? {
+        let holders = reports.filter { $0.number("held_format") > 0 }
+        return holders.map { $0.number("held_format") }.min().map { format in
+            DiskFormat.holdNotice(format, on: holders.compactMap { $0.document["node_id"]?.string }.sorted())
+        }
+    }
+
     public var document: JSONValue {
         let troubles = troubles
         var document = JSONObject()
@@ -280,7 +287,7 @@ public struct ClusterHealth {
         let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
         document["backups"] =
             informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
-        document["format_hold"] = node.status.formatHold.map { .string($0) } ?? .null
+        document["format_hold"] = formatHold.map { .string($0) } ?? .null
         let purges = node.status.purges
         let pending = purges.pendingMembers(
             of: node.status.configuration, through: max(purges.requested, purges.latest.erasedThrough))

@@ -30,7 +30,7 @@ public struct MemberReport {
         document["contents_garbage"] = JSONValue(status.heapContents.garbage)
         document["sessions_resident"] = JSONValue(UInt64(status.residentSessionBytes))
         document["sessions_archived"] = JSONValue(UInt64(status.archivedSessionBytes))
-        document["log_format"] = JSONValue(status.logContents.rawValue)
+        document["log_format"] = JSONValue(status.diskFormat.rawValue)
         document["held_format"] = status.heldFormat.map { JSONValue($0.rawValue) } ?? .null
         document["leader_priority"] = JSONValue(UInt64(status.leaderPriority))
         document["time"] = .string(UTCTime.text(milliseconds: figures.now))
@@ -40,8 +40,6 @@ public struct MemberReport {
         document["purge_obstacle"] = status.purge.obstacle.map { .string($0) }
         document["purge_pack_obstacle"] = status.purge.packObstacle.map { .string($0) }
         document["purge_leftovers"] = .array(status.purge.leftovers.map { .string($0) })
-        let unrecorded = status.purge.unrecordedDisks.filter { !status.configuration.isMember($0.identity.instance) }
-        document["unrecorded_disks"] = .array(unrecorded.map { PurgeStatus.document(ofDisk: $0, removedAt: $1) })
         document["suspended"] = .bool(status.isSuspended)
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null

@@ -1,5 +1,5 @@
 public import Bytes
-public import Raft
+import Raft
 import StateMachine
 
 /// The progress of a purge on one node.
@@ -10,9 +10,6 @@ public struct PurgeStatus: Sendable {
     public var leftovers: [String] = []
     /// On the leader, the reason why packs still have deleted entries.
     public var packObstacle: String?
-
-    /// The disks that this node has removed automatically before disk format 9, with Unix times in milliseconds.
-    public var unrecordedDisks: [(identity: Identity, timestamp: UInt64)] = []
 
     public init() {}
 
@@ -42,14 +39,8 @@ extension ClusterHealth {
                 "leftovers": isDone || !hasRun ? [] : report?.document["purge_leftovers"] ?? [],
             ]
         }
-        var disks: [JSONValue] = status.removedDisks.outside(status.configuration).map {
+        let disks: [JSONValue] = status.removedDisks.outside(status.configuration).map {
             PurgeStatus.document(ofDisk: $0.identity, removedAt: $0.timestamp)
-        }
-        for disk in status.configuration.members.flatMap({
-            report(of: $0.name)?.document["unrecorded_disks"]?.array ?? []
-        })
-        where !disks.contains(where: { $0.object?["instance_id"] == disk.object?["instance_id"] }) {
-            disks.append(disk)
         }
         return [
             "index": JSONValue(index), "done": .bool(pending.isEmpty), "blocked": .bool(blocked != nil),
@@ -79,11 +70,5 @@ extension Trouble {
         Trouble(
             .degraded, "deleted entries remain in the archive: \(reason).",
             cure: "Fix the reported cause; the purge then completes automatically")
-    }
-
-    public static func needsFormat8(_ nodeID: String, flag: String) -> Trouble {
-        Trouble(
-            .degraded, "--\(flag) of \(nodeID) has no effect while the disk format is held.",
-            cure: "Remove --max-format from all members, or remove --\(flag)")
     }
 }

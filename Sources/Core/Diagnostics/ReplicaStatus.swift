@@ -44,14 +44,10 @@ public struct ReplicaStatus: Sendable {
     public var residentSessionBytes: Int = 0
     public var archivedSessionBytes: Int = 0
     public var heapContents = ContentsStatus()
-    /// The contents of the log that this node's `FORMAT` permits.
-    public var logContents = FormatFile.LogContents.first
+    /// The format in this node's `FORMAT`.
+    public var diskFormat = DiskFormat.v2
     /// The format at which this node holds the cluster (`--max-format`); `nil` if it does not.
-    public var heldFormat: FormatFile.LogContents?
-    /// A note that names the members that hold the format; `nil` if none does.
-    public var formatHold: String?
-    /// The reason why what came with this release may not be logged yet; `nil` if it may.
-    public var upgradeNeed: String?
+    public var heldFormat: DiskFormat?
     /// The member ids of etcd's NOSPACE alarms that were raised by hand.
     public var spaceAlarms: [UInt64] = []
     public var backups: BackupState = BackupState()

@@ -60,9 +60,6 @@ public struct LinkMonitor: Sendable {
         links[instance]?.health.notePing(now: now)
     }
 
-    /// The member is not pinged at present, so its last result would never be corrected.
-    public mutating func forgetHealth(of instance: InstanceID) { links[instance]?.health = LinkHealth() }
-
     public mutating func noteSlowTransfer(with instance: InstanceID, isCongested: Bool, now: Instant) {
         links[instance, default: Link()].noteSlowTransfer(isCongested: isCongested, now: now)
         nextUpdate = now

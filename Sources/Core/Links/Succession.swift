@@ -38,11 +38,9 @@ public struct Succession: Sendable {
     }
 
     /// `nil` unless this node leads, fails, and has a successor.
-    /// - Parameters:
-    ///   - checked: the voters that know link checks.
-    ///   - snapshotAdvance: the time at which the transfer of a snapshot to a member last advanced.
+    /// - Parameter snapshotAdvance: the time at which the transfer of a snapshot to a member last advanced.
     public static func examine(
-        _ raft: Raft, _ links: LinkMonitor, _ confirmation: Confirmation, checked: [Member], now: Instant,
+        _ raft: Raft, _ links: LinkMonitor, _ confirmation: Confirmation, now: Instant,
         snapshotAdvance: (Member.Number) -> Instant?
     ) -> Finding? {
         guard raft.isLeader else { return nil }
@@ -51,18 +49,12 @@ public struct Succession: Sendable {
         let isDisconnected = isStalled && confirmation.hasConnectFailures
         let isUnreachable = links.report(raft, to: nil, now: now).unreachedVoters > spare
         guard isUnreachable || isStalled else { return nil }
-        let candidates = raft.successors(now: now)
-        let verified = candidates.first { voter in
+        let verified = raft.successors(now: now).first { voter in
             guard let report = links[voter.instance]?.condition(now: now)?.links else { return false }
             return report.hasWorkingDisk && report.unverifiedVoters <= spare
         }
-        if let verified {
-            let failure: Failure = isUnreachable ? .unreachable : isDisconnected ? .disconnected : .stalled
-            return Finding(failure: failure, successor: verified.number)
-        }
-        // An older release cannot show that it would do better.
-        let unchecked = candidates.first { voter in !checked.contains { $0.number == voter.number } }
-        return isDisconnected ? unchecked.map { Finding(failure: .disconnected, successor: $0.number) } : nil
+        let failure: Failure = isUnreachable ? .unreachable : isDisconnected ? .disconnected : .stalled
+        return verified.map { Finding(failure: failure, successor: $0.number) }
     }
 
     /// True if a voter is catching up. Another leader would have to wait for it too.

@@ -4,9 +4,7 @@ import StateMachine
 // The chunk store and the archiver know nothing of the replica. This file builds their view, and executes their outputs.
 extension Replica {
     private func clusterView(now: Instant) -> ClusterView {
-        let obstacle: String? =
-            mayLog(format: .upgrades)
-            ? nil : raft.configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades)
+        let obstacle = acceptsWrites ? nil : unavailability(now: now)
         return ClusterView(
             now: now, state: state, configuration: raft.configuration, leader: raft.leader?.instance,
             hasCaughtUp: freshness.hasCaughtUp

@@ -40,14 +40,14 @@ extension Replica {
 
     /// Sends the link checks that are due, and gives up leadership if their results demand it. With every round of pings.
     private func checkLinks(now: Instant) {
-        let voters = raft.configuration.voters.filter { $0.instance.map(knowsLinkChecks) ?? false }
+        let voters = raft.configuration.voters.filter { $0.instance != nil }
         for voter in links.takeChecks(of: voters, leader: raft.leader?.instance, isLeader: raft.isLeader, now: now) {
             let instance = voter.instance ?? .none
             let check = Ping(padding: Array(repeating: 0, count: LinkHealth.checkBytes))
             let request = PeerRequest(header: raft.header(for: instance), body: .ping(check))
             effects.append(.send(request, to: address(of: voter), .check, .linkCheck(instance)))
         }
-        let finding = Succession.examine(raft, links, confirmation, checked: voters, now: now) { member in
+        let finding = Succession.examine(raft, links, confirmation, now: now) { member in
             snapshotTransfers.all.first { $0.member == member }?.lastAdvance
         }
         guard leadershipTransfer.succession.takeResignation(for: finding?.failure, in: raft.currentTerm, now: now),
@@ -55,12 +55,6 @@ extension Replica {
         else { return }
         report(.warning, "stepping down as leader in favor of \(successor.name): \(finding.failure.phrase)")
         raft.step(.resign(to: successor.number), now: now)
-    }
-
-    /// A voter that has announced no release counts as one of this release: a failing leader prevents announcements.
-    func knowsLinkChecks(_ instance: InstanceID) -> Bool {
-        guard attributes?.isAtLeast(.withLinkChecks) == true else { return false }
-        return stateMachine.attributes(of: instance)?.isAtLeast(.withLinkChecks) ?? raft.configuration.isVoter(instance)
     }
 
     /// Must be called regularly while clients follow this node's state: see ``Links/Readers``.
@@ -73,19 +67,12 @@ extension Replica {
 
     func ping(_ member: Member, announcing transfer: Ping.Handover = .none, now: Instant) {
         guard let instance = member.instance, instance != identity.instance else { return }
-        // Without a leader it also asks those that may run an older release, since it may have been removed.
-        let isKnown: Bool = runs(.withPings, instance)
-        guard isKnown || knowsLinkChecks(instance) || raft.leader == nil && stateMachine.attributes(of: instance) != nil
-        else { return links.forgetHealth(of: instance) }
         let own: Member.Number = raft.committedNumber ?? 0
-        let hasReaders = links.readers.areLocal(now: now) && knowsLinkChecks(instance)
+        let hasReaders = links.readers.areLocal(now: now)
         let request: PeerRequest = PeerRequest(
             header: raft.header(for: instance),
             body: .ping(Ping(transfer: transfer, member: own, hasReaders: hasReaders)))
-        effects.append(
-            .send(
-                request, to: address(of: member), isKnown ? .control : .administration,
-                .ping(instance, from: own, sentAt: now)))
+        effects.append(.send(request, to: address(of: member), .control, .ping(instance, from: own, sentAt: now)))
     }
 
     /// - Parameter response: `nil` if there was none, for the reason `failure`.
@@ -109,7 +96,7 @@ extension Replica {
             raft.leader == nil && now.milliseconds(since: leaderSeen) >= PeerStatus.leaderlessMilliseconds
         condition.priority = settings.placement.priority
         condition.quorumRoundTripMicroseconds = links.quorumRoundTripMicroseconds(in: raft.configuration, now: now)
-        if requester.map(knowsLinkChecks) ?? true { condition.links = links.report(raft, to: requester, now: now) }
+        condition.links = links.report(raft, to: requester, now: now)
         return condition
     }
 

@@ -37,15 +37,10 @@ extension Replica {
             rejectContradiction(request.header, token: token)
         case .requestVote, .appendEntries, .heartbeat, .timeoutNow:
             raft.step(.request(request, token: token), now: now)
-            if case .heartbeat(let heartbeat) = request.body {
-                if let view = heartbeat.view, view.obstacle != nil,
-                    raft.leader?.instance == request.header.sender.instance
-                {
-                    confirmation.note(view)
-                }
-            } else if case .timeoutNow = request.body, !runs(.withPings, request.header.sender.instance) {
-                // An older leader does not tell why it hands over.
-                leadershipTransfer.placement.noteTransfer(.byOperator, from: request.header.term, now: now)
+            if case .heartbeat(let heartbeat) = request.body, let view = heartbeat.view, view.obstacle != nil,
+                raft.leader?.instance == request.header.sender.instance
+            {
+                confirmation.note(view)
             }
         case .readIndex, .renewLeases:
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
@@ -80,7 +75,7 @@ extension Replica {
         if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
         links.notePing(from: sender, now: now)
-        if !request.isLinkCheck { links.readers.note(ping.hasReaders || !knowsLinkChecks(sender), at: sender) }
+        if !request.isLinkCheck { links.readers.note(ping.hasReaders, at: sender) }
         if ping.transfer != .none {
             leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term, now: now)
         }
@@ -222,7 +217,7 @@ extension Replica {
         case .query(let query):
             let result: Discovery.QueryResult =
                 failure.isStarting
-                ? .starting(failure.reason) : .failure(failure.reason, isUnreadable: failure.isUnreadable)
+                ? .starting(failure.reason) : .failure(failure.reason)
             discover(now: now) { discovery.ended(query, result, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)

@@ -29,6 +29,9 @@ extension Replica {
         case .hung: troubles.append(.diskHangs(identity.nodeID))
         }
         if let copies = reported.copies { troubles.append(copies) }
+        if !acceptsWrites, let reason = upgradeObstacle(to: .oldestWritable), raft.isLeader {
+            troubles.append(.upgradeWaits(reason: reason))
+        }
         if let trouble = purge.trouble { troubles.append(trouble) }
         if let others = discovery.otherClusters(discoveryView) { troubles.append(others) }
         if let reason = snapshotTrouble {
@@ -78,10 +81,8 @@ extension Replica {
         status.residentSessionBytes = stateMachine.residentSessionBytes
         status.archivedSessionBytes = stateMachine.archivedBytes
         status.heapContents = chunks.status
-        status.logContents = storage.logContents
+        status.diskFormat = recordedFormat
         status.heldFormat = heldFormat
-        status.formatHold = formatHold(below: .newest).map { "The \($0)." }
-        status.upgradeNeed = mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades)
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
         status.purges = stateMachine.purges
@@ -89,7 +90,6 @@ extension Replica {
         status.isSuspended = discovery.isSuspended
         status.removedDisks = stateMachine.removedDisks
         status.purge = purge.status
-        status.purge.unrecordedDisks = membership.healer.unrecorded
         status.purge.packObstacle = purge.packs.obstacle
         return status
     }
@@ -102,6 +102,7 @@ extension Replica {
         if let obstruction = confirmation.obstruction(leader: raft.leader, now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
         if let reason = discovery.unreadiness(discoveryView) { return reason }
+        if !acceptsWrites { return upgradeDelay(to: .oldestWritable) }
         return isUnknownToOthers ? "it has not reported its release to the other members yet" : nil
     }
 

@@ -23,7 +23,7 @@ public final class Replica {
     public var budget: (any TurnBudget)?
     var unapplied: ApplyQueue = ApplyQueue()
     var disk = DiskQueue()
-    var storage: Storage
+    var storage = Storage()
     var snapshots: Snapshots
     var snapshotTransfers = SnapshotTransfers()
     var receiver = SnapshotReceiver()
@@ -65,13 +65,14 @@ public final class Replica {
     /// The index and the term at which that was found.
     var recordedPlace = LogPosition.zero
     var recordedCluster: ClusterID
-    /// The contents of the log that `FORMAT` permits, once it is written.
-    var recordedLogContents: FormatFile.LogContents
+    /// The format in `FORMAT`, once that is written.
+    var recordedFormat: DiskFormat
     var reported = Reported()
     var confirmation = Confirmation()
     var audit: VoterAudit = VoterAudit()
     var releaseChecks = ReleaseChecks()
-    var upgrade = Upgrade()
+    /// The format of the last upgrade entry that this node has proposed.
+    var proposedFormat = DiskFormat.v2
     var history: HistoryUpkeep = HistoryUpkeep()
     var sessionExpiry: SessionExpiry = SessionExpiry()
     var purge: PurgeUpkeep = PurgeUpkeep()
@@ -115,8 +116,7 @@ public final class Replica {
         flowControl = FlowControl(window: WriteWindow(maximum: settings.maxBacklogBytes))
         leadershipTransfer = LeadershipTransfer(
             placement: Placement(settings.placement), succession: Succession(settings.timeouts))
-        storage = Storage(logContents: start.logContents)
-        recordedLogContents = start.logContents
+        recordedFormat = start.diskFormat
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
         reported.term = start.hardState.currentTerm
@@ -326,7 +326,7 @@ public final class Replica {
         let isAppend = if case .appendEntries = request.body { true } else { false }
         effects.append(
             .send(
-                adapted(request, to: member), to: address(of: member), isAppend ? .log : .control,
+                completed(request), to: address(of: member), isAppend ? .log : .control,
                 isAppend ? .append(number) : .consensus(number)))
     }
 

@@ -23,8 +23,8 @@ public struct ReplicaStart: Sendable {
     let wasRemoved: Bool
     /// See ``ConflictsFile``.
     let conflicts: [PeerConflict]
-    /// The contents that the log may have, as `FORMAT` tells it once the repairs are done.
-    let logContents: FormatFile.LogContents
+    /// The format in `FORMAT` once the repairs are done.
+    let diskFormat: DiskFormat
     /// Operations to be performed before the replica starts: they cut a torn tail and remove leftovers of a crash.
     public let repairs: [DiskOperation]
     /// The place where a torn tail is cut, for the log messages.
@@ -42,13 +42,12 @@ public struct ReplicaStart: Sendable {
     ///   - cluster: as `FORMAT` tells it
     ///   - formerCluster: the same
     ///   - inviter: the same
-    ///   - logContents: the same
-    ///   - maxFormat: `--max-format`
+    ///   - diskFormat: the same
     /// - Throws: `RecoveryFailure` when something is damaged or cannot be read.
     public static func recover(
         identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none,
         inviter: String? = nil,
-        logContents: FormatFile.LogContents = .first, maxFormat: FormatFile.LogContents = .newest,
+        diskFormat: DiskFormat = .oldestWritable,
         image: some DirectoryImage, settings: SegmentedLog.Settings
     ) throws(RecoveryFailure) -> ReplicaStart {
         let found = try FoundSnapshot.find(in: image, cluster: cluster)
@@ -65,13 +64,11 @@ public struct ReplicaStart: Sendable {
         if let unreadable = replay.unreadable { throw corruption(unreadable, in: recovery.log) }
         if let unknown = replay.stateMachine.unknownEntry { throw .newer("\(unknown)") }
         let hardState = try readHardState(image, last: recovery.lastPosition)
-        // A node alone asks nobody whether the log may have new contents, so its directory is closed to older programs before it runs.
-        let members: [Member] = replay.configurations.last?.configuration.members ?? []
-        let isAlone = cluster != .none && members.map(\.instance) == [identity.instance]
-        let raised: FormatFile.LogContents = isAlone ? max(logContents, maxFormat) : logContents
+        // Before the node sends anything: the earliest releases skip entries that they do not know, and must be locked out.
+        let raised = max(diskFormat, .oldestWritable)
         let format = FormatFile(
-            nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, logContents: raised)
-        let closing = raised > logContents ? format.operations() : []
+            nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, diskFormat: raised)
+        let closing = raised > diskFormat ? format.operations() : []
         let (chunks, chunkRepairs) = try Result { [state = replay.stateMachine] () throws(DiskReadFailure) in
             try ChunkLedger.recover(from: image, state)
         }.mapError(RecoveryFailure.disk).get()
@@ -83,7 +80,7 @@ public struct ReplicaStart: Sendable {
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
             formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended,
-            wasRemoved: wasRemoved, conflicts: try ConflictsFile.read(from: image), logContents: raised,
+            wasRemoved: wasRemoved, conflicts: try ConflictsFile.read(from: image), diskFormat: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,

@@ -6,6 +6,6 @@ extension LogHead {
         self.init(
             cluster: state.configuration.clusterID, firstIndex: firstIndex, lastApplied: state.lastApplied,
             stateBytes: UInt64(state.approximateBytes), hash: state.hash, hashVersion: StateHash.version,
-            format: UInt8(state.logContents.rawValue), release: Version.current, shipping: state.backups.shipping)
+            format: UInt8(state.diskFormat.rawValue), release: Version.current, shipping: state.backups.shipping)
     }
 }

@@ -75,10 +75,10 @@ extension StateMachine {
         position = next
         guard let time else { return }
         lastTimestamp = time.following(lastTimestamp)
-        if logContents >= .format9 { changeOrder.advance(to: lastTimestamp) }
+        if diskFormat >= .v9 { changeOrder.advance(to: lastTimestamp) }
         clock.advance(to: time.milliseconds)
         retries.expire(at: clock.now)
-        idempotencyTable.expire(at: clock.now, mayExceedLimits: logContents >= .format8)
+        idempotencyTable.expire(at: clock.now, mayExceedLimits: diskFormat >= .v8)
     }
 
     /// Carries a command out unless it is a copy of one that was (thesis 6.3).
@@ -101,7 +101,7 @@ extension StateMachine {
         switch idempotencyTable.verdict(on: key, at: now) {
         case .repeated(.lease(.granted(let token, _))): return .lease(.grantedBefore(token: token))
         case .repeated(let outcome):
-            if outcome.isDone, logContents >= .upgrades { endLease(of: command.operation) }
+            if outcome.isDone, diskFormat >= .v6 { endLease(of: command.operation) }
             return outcome
         case .reused: return .keyReused
         case .new:
@@ -112,7 +112,7 @@ extension StateMachine {
             // The node repeats the entry, with a better promise.
             if case .contents(.notHeld) = outcome { return outcome }
             // The next holder's request counts.
-            if case .leaseLost = outcome, logContents >= .upgrades { return outcome }
+            if case .leaseLost = outcome, diskFormat >= .v6 { return outcome }
             idempotencyTable.record(outcome, for: key, at: now)
             return outcome
         }
@@ -122,8 +122,11 @@ extension StateMachine {
     private mutating func hasRoom(for key: IdempotencyKey, of operation: Operation, at now: UInt64) -> Bool {
         let extraBytes = extraOutcomeBytes(of: operation)
         if idempotencyTable.hasRoom(for: key, extraBytes: extraBytes) { return true }
-        if logContents >= .format8, idempotencyTable.bytes + extraBytes < members.smallestStateLimit / 2 { return true }
-        guard !configuration.members.contains(where: { mayRun($0, before: .withLeases) }) else { return false }
+        if diskFormat >= .v8, idempotencyTable.bytes + extraBytes < members.smallestStateLimit / 2 { return true }
+        // A rule of apply in every format, so it must not change.
+        guard !configuration.members.contains(where: { members.mayRun($0, before: Release(0, 3)) }) else {
+            return false
+        }
         return idempotencyTable.makeRoom(for: key, extraBytes: extraBytes, at: now)
     }
 }

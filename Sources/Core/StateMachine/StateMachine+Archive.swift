@@ -5,13 +5,13 @@ extension StateMachine {
     public var sessionArchive: SessionArchive {
         SessionArchive(
             sessions: sessionLogs, stages: sessionStages.logs, contents: contents, revision: lastApplied,
-            isFormat9: logContents >= .format9)
+            isFormat9: diskFormat >= .v9)
     }
 
     /// The memory that all session logs take, and the part of it that archiving can free, in bytes.
     public var residentSessionBytes: Int { sessionLogs.bytes }
     public var archivableBytes: Int {
-        sessionLogs.archivableBytes + (logContents >= .format9 ? sessionStages.logs.archivableBytes : 0)
+        sessionLogs.archivableBytes + (diskFormat >= .v9 ? sessionStages.logs.archivableBytes : 0)
     }
     /// The bytes of live entries in packs.
     public var archivedBytes: Int { sessionLogs.archive.liveBytes }
@@ -21,7 +21,7 @@ extension StateMachine {
         var blocks: NewBlocks = NewBlocks(command.blocks)
         for move in command.moves {
             if !StageKey.isKey(move.session) {
-                sessionLogs.perform(move, followsChanges: logContents >= .format9, &blocks)
+                sessionLogs.perform(move, followsChanges: diskFormat >= .v9, &blocks)
             } else if let stage = sessionStages.logs.get(move.session),
                 sessionLogs.residentChunks(before: stage, at: move.session).isEmpty
             {

@@ -77,21 +77,6 @@ extension StateMachine {
 
     // MARK: Keys
 
-    /// True if a valid write must wait for disk format 7, since members of release 0.4 would reject it.
-    public func needsUpgrade(for operation: RequestOp) -> Bool {
-        guard logContents < .backups else { return false }
-        let limit: Int = TransactionPlan.formerDeleted
-        // discarded: which limit it exceeds does not matter
-        return (try? operation.validate(.former)) == nil || keyspace.deletedCount(by: operation, limit: limit) > limit
-    }
-
-    /// The limits that ``needsUpgrade(for:)`` checks, for an error message.
-    public static var formerEtcdLimits: String {
-        let limits: RequestLimits = .former
-        return
-            "keys of \(limits.keyBytes) bytes, \(limits.operations) operations, \(limits.writes) writes, \(TransactionPlan.formerDeleted) deleted keys"
-    }
-
     /// True if an operation may change more than `limit` keys.
     func changesManyKeys(_ operation: Operation, limit: Int) -> Bool {
         switch operation {
@@ -107,16 +92,6 @@ extension StateMachine {
         }
     }
 
-    /// Rejects a write that costs too much, as long as apply does not: members of release 0.4 would execute it.
-    public func checkCostBeforeLogging(of operation: RequestOp) throws(EtcdError) {
-        guard logContents < .backups else { return }
-        try checkCost(of: operation)
-        var plan: TransactionPlan = TransactionPlan(operation)
-        // discarded: other errors depend on the state at apply, which reports them
-        guard (try? plan.proceed(in: keyspace)) != nil else { return }
-        try plan.checkOutcome(in: keyspace, maximumBytes: TransactionPlan.maximumOutcomeBytes)
-    }
-
     private func checkCost(of operation: RequestOp) throws(EtcdError) {
         if case .put = operation { return }
         let limit: Int = TransactionPlan.maximumCost
@@ -128,12 +103,12 @@ extension StateMachine {
     }
 
     /// `--max-txn-ops` is checked before logging: it may differ between members, and between runs of one.
-    private var limitsAtApply: RequestLimits { logContents >= .backups ? RequestLimits(operations: .max) : .former }
+    private var limitsAtApply: RequestLimits { diskFormat >= .v7 ? RequestLimits(operations: .max) : .former }
 
     private func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
         try operation.validate(limitsAtApply)
         let keyspace = keyspace
-        if logContents >= .backups {
+        if diskFormat >= .v7 {
             try checkCost(of: operation)
         } else if case let work = keyspace.formerCost(of: operation), work > TransactionPlan.maximumCost {
             throw .beyondLimit("may write, and looks at \(work) keys", TransactionPlan.maximumCost)
@@ -141,10 +116,10 @@ extension StateMachine {
         var plan: TransactionPlan = TransactionPlan(operation)
         try plan.proceed(in: keyspace)
         for step in plan.steps { if let put = step.put { try check(put) } }
-        if logContents < .backups { try plan.checkDeletes(in: keyspace) }
+        if diskFormat < .v7 { try plan.checkDeletes(in: keyspace) }
         try plan.checkOutcome(
             in: keyspace,
-            maximumBytes: logContents >= .backups
+            maximumBytes: diskFormat >= .v7
                 ? TransactionPlan.maximumOutcomeBytes : TransactionPlan.formerOutcomeBytes)
         return plan
     }

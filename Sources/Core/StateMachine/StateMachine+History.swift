@@ -33,14 +33,14 @@ extension StateMachine {
 
     /// The most bytes that the history may take.
     public var historyLimit: Int {
-        guard logContents < .backups else { return settings.historyLimit }
+        guard diskFormat < .v7 else { return settings.historyLimit }
         return members.attributes.reduce(Self.formerHistoryLimits.bytes) { min($0, Int(clamping: $1.maxStateSize / 4)) }
     }
 
     /// Evicts compacted revisions, and the oldest ones if the history exceeds its limit.
     mutating func trimRevisions() {
         let limit: Int = historyLimit
-        guard logContents >= .backups else {
+        guard diskFormat >= .v7 else {
             return history.revisions.trim(toBytes: limit, count: Self.formerHistoryLimits.count)
         }
         history.revisions.evictCompacted()

@@ -48,8 +48,8 @@ extension StateMachine {
         case .reportHash(let report): comparison.add(report, from: configuration)
         case .purge(let command): return perform(command)
         case .upgrade(let contents):
-            logContents = max(logContents, contents)
-            if logContents >= .format8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
+            diskFormat = max(diskFormat, contents)
+            if diskFormat >= .v8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
         }
         return .noted
     }
@@ -105,7 +105,7 @@ extension StateMachine {
         case .contents: ContentsOutcome.extraByteCount
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
-        case .deleteAll: logContents >= .backups ? Key.maximumEtcdCount : Key.maximumCount
+        case .deleteAll: diskFormat >= .v7 ? Key.maximumEtcdCount : Key.maximumCount
         case .put, .delete, .mcpSession, .token, .announce, .publishSettings, .compareHashes, .reportHash, .upgrade,
             .etcd, .backup, .expireSessions, .purge:
             0
@@ -118,7 +118,7 @@ extension StateMachine {
         guard let lease = leases.get(claim.name), lease.token == claim.token else { return .leaseLost }
         guard lease.keyCount + written.count > Lease.maximumKeys else { return nil }
         // Releases before 0.4 count all that ever ended with it.
-        guard logContents >= .upgrades else { return .lease(.tooManyKeys) }
+        guard diskFormat >= .v6 else { return .lease(.tooManyKeys) }
         let kept = leases.keepKeys(of: claim.name) { [keys] in keys.get($0.key)?.revision == $0.revision }
         let known = Set(kept.map(\.key))
         let new = Set(written).subtracting(known)

@@ -169,27 +169,4 @@ extension StateMachine {
     /// The index of the entry that last changed the tokens; 0 before the first.
     @inline(__always)
     public var tokenRevision: UInt64 { tokens.revision }
-
-    // MARK: Releases
-
-    /// True if a member may run an earlier release than this one, and not know what came with it.
-    public func mayRun(_ member: Member, before release: Release) -> Bool {
-        members.mayRun(member, before: release)
-    }
-
-    /// True if a member's log may come to be read by a program that does not know what came with the release.
-    @inline(__always)
-    public func mayMisread(_ member: Member, _ release: Release) -> Bool { members.mayMisread(member, release) }
-
-    /// The key of a request as it was recorded, if an earlier release has executed that: only so its retry is found.
-    public func asRecorded(_ key: IdempotencyKey) -> IdempotencyKey {
-        let kept = idempotencyTable.fingerprint(of: key.scope)
-        let former =
-            key.formerFingerprints.first { $0.value == kept }
-            // Members of that release would not find it otherwise. None of them can apply an upgrade entry.
-            ?? key.formerFingerprints.first { former in
-                logContents < .upgrades && configuration.members.contains { mayRun($0, before: former.end) }
-            }
-        return former.map { IdempotencyKey(scope: key.scope, fingerprint: $0.value) } ?? key
-    }
 }

@@ -30,16 +30,4 @@ extension StateMachine {
         state.removedDisks = RemovedDisks()
         return state
     }
-
-    /// This state for a backup that release 0.6 can read. It lacks the ``ChangeOrder``, and archived stages,
-    /// ``Shipping`` and ``RemovedDisks``, which a restore would drop.
-    public var inFormat8: StateMachine {
-        var state: StateMachine = self
-        state.logContents = min(logContents, .format8)
-        state.changeOrder = ChangeOrder()
-        state.backups.shipping = nil
-        state.removedDisks = RemovedDisks()
-        state.sessionStages.removeAll(onlyArchived: true, archive: &state.sessionLogs.archive)
-        return state
-    }
 }

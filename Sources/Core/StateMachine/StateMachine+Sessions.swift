@@ -86,7 +86,7 @@ extension StateMachine {
         var state: SessionState?
         if !write.stateChanges.isEmpty {
             let current = sessionLogs.logs.read(name) { $0.header.state } ?? SessionState()
-            state = current.applying(write.stateChanges, hashesPairs: logContents >= .format8)
+            state = current.applying(write.stateChanges, hashesPairs: diskFormat >= .v8)
         }
         let stateBytes = state?.byteCount ?? found?.stateBytes ?? 0
         guard stateBytes <= SessionState.maximumBytes else {
@@ -144,8 +144,8 @@ extension StateMachine {
 
     func sessionMoment(_ index: LogIndex) -> SessionMoment {
         SessionMoment(
-            revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: logContents >= .backups,
-            ordersByTime: logContents >= .format8, lead: changeOrder.lead(over: lastTimestamp))
+            revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: diskFormat >= .v7,
+            ordersByTime: diskFormat >= .v8, lead: changeOrder.lead(over: lastTimestamp))
     }
 
     /// Like ``Operation/mayGrowState``, but a write to an existing log does not count as its creation.

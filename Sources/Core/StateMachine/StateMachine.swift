@@ -14,7 +14,7 @@ public import Raft
 // 5. in EntryDescription.swift of raftctl: its command in words;
 // 6. its commands in RandomLoad.swift of the tests, and its items in docs/internals/disk-format.md.
 //
-// Nobody may propose its commands before all members run a release that knows them (``Release``): an older one would make another state of them.
+// Its commands need a new ``DiskFormat``, which `Operation.requiredFormat` names.
 // As long as the new part is empty, snapshots and hashes are the same as before, so their versions stay.
 
 /// The replicated state: the committed entries, applied in order, make the same one on every node (thesis 2.1).
@@ -55,8 +55,8 @@ public struct StateMachine: Sendable {
     public internal(set) var settings: PublishedSettings = PublishedSettings()
     public internal(set) var purges: PurgeState = PurgeState()
     public internal(set) var removedDisks: RemovedDisks = RemovedDisks()
-    /// The contents that the log may have, as far as it has told that.
-    public internal(set) var logContents = FormatFile.LogContents.first
+    /// The format of the last upgrade entry, which decides how later entries are applied.
+    public internal(set) var diskFormat = DiskFormat.v2
 
     // Neither encoded nor hashed: nodes may differ in these.
 
@@ -97,7 +97,7 @@ extension StateMachine {
         case mcpSessions = 12
         case tokens = 13
         case leases = 14
-        case logContents = 15
+        case diskFormat = 15
         case heapContents = 16
         case keyLives = 17
         case keyRevisions = 18
@@ -126,7 +126,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms, .backups, .settings, .purges, .changeOrder, .removedDisks: 0
+        case .diskFormat, .alarms, .backups, .settings, .purges, .changeOrder, .removedDisks: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -149,7 +149,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.hash
         case .tokens: tokens.hash
         case .leases: leases.hash
-        case .logContents: logContents.hash
+        case .diskFormat: diskFormat.hash
         case .heapContents: contents.hash
         case .keyLives: .zero  // Hashed with their keys.
         case .keyRevisions: history.revisions.hash
@@ -175,7 +175,7 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
+        case .tokens, .leases, .diskFormat, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
             .sessionStages, .purges, .changeOrder, .removedDisks:
             []
         }
@@ -191,13 +191,13 @@ extension StateMachine {
         case .retryOutcomes: return retries.encodeOutcomes(from: &cursor, into: &writer)
         case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
         case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
-        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, format: logContents)
+        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, format: diskFormat)
         case .sessionStages:
             return sessionStages.logs(with: sessionLogs.archive).encode(
-                from: &cursor, into: &writer, format: logContents)
+                from: &cursor, into: &writer, format: diskFormat)
         case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
         case .resourceChanges:
-            return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)
+            return history.encodeResourceChanges(from: &cursor, into: &writer)
         case .mcpSessions: return mcpSessions.encode(from: &cursor, into: &writer)
         case .tokens: return tokens.encode(from: &cursor, into: &writer)
         case .leases: return leases.encode(from: &cursor, into: &writer)
@@ -222,14 +222,11 @@ extension StateMachine {
         case .settings:
             settings.encode(into: &writer)
             return true
-        case .logContents:
-            logContents.encode(into: &writer)
+        case .diskFormat:
+            diskFormat.encode(into: &writer)
             return true
         }
     }
-
-    /// True if a member is known to run a release that cannot read all that this one writes.
-    private var hasOldMembers: Bool { members.attributes.contains { !$0.isAtLeast(.withLeases) } }
 
     /// About how many bytes of memory the state takes. Values that keys and history share count twice.
     public var approximateBytes: Int { Part.allCases.reduce(0) { $0 + byteCount(of: $1) } }

@@ -45,8 +45,8 @@ public struct Replay {
 
     private func mismatch(with head: LogHead) -> String {
         let remedy: String =
-            if head.format > state.logContents.rawValue {
-                "the backup was saved in disk format \(state.logContents.rawValue), as by etcdctl, curl or an older raftctl, and lacks parts of the state: use one of raftctl backup"
+            if head.format > state.diskFormat.rawValue {
+                "the backup was saved in disk format \(state.diskFormat.rawValue), as by etcdctl, curl or an older raftctl, and lacks parts of the state: use one of raftctl backup"
             } else if head.release != Version.current {
                 "use raftctl \(head.release), the release that served this log"
             } else {

@@ -109,10 +109,9 @@ public enum DirectoryRewrite {
         var operations = emptyLog(behind: state.position, of: state.configuration.clusterID)
         operations += MetaFile.operations(for: HardState(currentTerm: term, votedFor: nil))
         operations += PeersFile.operations(for: state.configuration.members)
-        // The node raises the format when it starts, unless `--max-format` holds it back.
         let format = FormatFile(
             nodeID: identity.nodeID, instance: identity.instance, clusterID: state.configuration.clusterID,
-            logContents: max(state.logContents, .previous))
+            diskFormat: max(state.diskFormat, .oldestWritable))
         try perform(operations + format.operations(), with: executor)
     }
 

@@ -36,7 +36,6 @@ struct LogReading {
         let (identity, format, image) = (directory.identity, directory.format, image)
         var formation: Formation = options.formation(identity)
         if let record = directory.record, record.wasMember { formation.membershipRecord = record.path }
-        let maxFormat: FormatFile.LogContents = options.maxFormat
         let notices = Timer(on: loop) {
             logger.info("\(progress)")
             notifier?.starting(progress)
@@ -48,7 +47,7 @@ struct LogReading {
                 try ReplicaStart.recover(
                     identity: identity, formation: formation, cluster: format.clusterID,
                     formerCluster: format.formerClusterID, inviter: format.invitation?.address,
-                    logContents: format.logContents, maxFormat: maxFormat,
+                    diskFormat: format.diskFormat,
                     image: image, settings: settings)
             }
         } completion: { [loop] in

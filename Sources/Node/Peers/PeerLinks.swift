@@ -137,8 +137,7 @@ final class PeerLinks {
     }
 
     /// Asks a member what it tells of itself.
-    /// - Parameter completion: called with the body of its answer; with nil if it has not answered in time. A member of an older release answers
-    ///   that it knows no such question, which counts.
+    /// - Parameter completion: called with the body of its answer; with nil if it has not answered in time.
     func report(at address: String, path: String = reportPath, completion: @escaping ([UInt8]?) -> Void) {
         guard let client = client(for: Key(address: address, lane: .report)) else {
             return loop.defer { completion(nil) }
@@ -161,28 +160,12 @@ final class PeerLinks {
         client.send(request, timeoutMilliseconds: timeoutMilliseconds) { _ in completion() }
     }
 
-    /// Asks a node for its release. Its report needs no token; a release before 0.3 has neither, and is asked for its status.
+    /// Asks a node for its version. Its report needs no token.
     /// - Parameter completion: called with nil if it has not told in time.
-    func release(at address: String, path: String = reportPath, completion: @escaping (ToldRelease?) -> Void) {
-        guard let client = client(for: Key(address: address, lane: .report)) else {
-            return loop.defer { completion(nil) }
-        }
-        client.send(
-            HTTPClientRequest(.get, path), timeoutMilliseconds: timeout(of: .report)
-        ) { [weak self] result in
-            guard let self, case .success(let response) = result else { return completion(nil) }
-            if response.status == .notFound, path == PeerLinks.reportPath {
-                return release(at: address, path: "/raft/status", completion: completion)
-            }
-            // discarded: what is no JSON names no release
-            let status = (try? JSONParser.parse(response.body))?.object
-            completion(
-                (status?["version"]?.string).map { version in
-                    let format = status?["log_format"]?.uint64
-                    // A later release permits all that this one knows.
-                    let known = format.map { FormatFile.LogContents(rawValue: $0) ?? .newest }
-                    return ToldRelease(version: version, logContents: known)
-                })
+    func release(at address: String, completion: @escaping (String?) -> Void) {
+        report(at: address) { body in
+            // discarded: what is no JSON names no version
+            completion(body.flatMap { try? JSONParser.parse($0) }?.object?["version"]?.string)
         }
     }
 
@@ -220,7 +203,7 @@ final class PeerLinks {
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
                 let reason = "responded with status \(response.status.code): \(text)"
                 return .sendFailed(
-                    context, response.status == .badRequest ? .unreadable(reason: reason) : .lost(reason: reason))
+                    context, .lost(reason: reason))
             }
             do {
                 let answer = try PeerCodec.decodeResponse(response.body)

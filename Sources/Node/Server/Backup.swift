@@ -24,14 +24,10 @@ final class Backup {
     ) throws(APIError) {
         do { try openCalls.checkAdmission(of: .backup) } catch { throw APIError(error) }
         let caller = request.caller
-        // A header, since raftctl also sends it to older nodes, which reject unknown parameters.
         let includesPacks = request.http.headers.first("raftd-packs") != "omit"
-        // Without this one, the caller may be a backup job with raftctl 0.6.
-        let readsFormat9: Bool = request.http.headers.first("raftd-max-format").flatMap { UInt64($0) } ?? 0 >= 9
         replica.ask(.read(.snapshot, .linearizable), by: caller) { answer in
             guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            let saved: StateMachine = readsFormat9 ? state : state.inFormat8
-            Backup(BackupStream(saved, includesPacks: includesPacks, replica: replica), openCalls).start(
+            Backup(BackupStream(state, includesPacks: includesPacks, replica: replica), openCalls).start(
                 at: state.lastApplied, heapCount: state.contents.heapCount, by: caller, handle)
         }
     }

@@ -7,16 +7,11 @@ import Transport
 
 extension ReplicaAccess {
     /// Submits `call`, and then the call that `followUp` makes of its answer. The last of them gives the response.
-    ///
-    /// Only the leader answers follow-ups, and leaders before release 0.4 do not know them. While one of those may be a
-    /// member, a follower responds to `call` alone.
     func submit(
         _ call: APICall, then followUp: @escaping (Answer) -> APICall?, by caller: Caller, _ handle: ResponseHandle
     ) {
         let complete: (Answer) -> Void = { [self] answer in
-            guard let next = followUp(answer),
-                logContents >= .upgrades || nodeState(clientAddress: nil).status.role == .leader
-            else { return handle.respond(call.respond(answer)) }
+            guard let next = followUp(answer) else { return handle.respond(call.respond(answer)) }
             if let further = next.followUp { return submit(next, then: further, by: caller, handle) }
             submit(next.question, by: caller, for: .response(handle, next.respond))
         }

@@ -19,9 +19,6 @@ enum EtcdProbes {
             let covered: [String] = (node.isFull ? ["disk", "compaction"] : []) + ["replica-hash"]
             reason =
                 node.checks.first { $0.failure != nil && !covered.contains($0.name) }.map { "\($0.name): see /readyz" }
-                ?? node.status.upgradeNeed.map { _ in
-                    "not every member has confirmed its release: see etcdctl endpoint status"
-                }
         }
         guard let reason else { return .json(.ok, Array(#"{"health":"true"}"#.utf8)) }
         return .json(.serviceUnavailable, (["health": "false", "reason": .string(reason)] as JSONValue).encoded)

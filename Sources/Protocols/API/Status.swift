@@ -48,9 +48,11 @@ enum Status {
                 json.list("convicted", node.comparison.corruptMembers)
             }
             json.pair("version", Version.current)
-            json.pair("log_format", status.logContents.rawValue)
+            json.pair("log_format", status.diskFormat.rawValue)
             json.pair("held_format", status.heldFormat) { format, json in json.value(format.rawValue) }
-            json.pair("format_hold", optional: status.formatHold)
+            json.pair(
+                "format_hold",
+                optional: status.heldFormat.map { DiskFormat.holdNotice($0.rawValue, on: [status.nodeID]) })
         }
         return .json(.ok, body)
     }

@@ -45,7 +45,7 @@ extension NodeState {
             $0.leader = UInt64(status.leaderID.flatMap(status.configuration.member(named:))?.number ?? 0)
             ($0.raftIndex, $0.raftTerm, $0.raftAppliedIndex) = (status.commitIndex, status.term, status.lastApplied)
             $0.errors =
-                (status.leaderID == nil ? [EtcdError.noLeader.message] : status.upgradeNeed.map { [$0] } ?? [])
+                (status.leaderID == nil ? [EtcdError.noLeader.message] : [])
                 + figures.troubles.filter { $0.severity == .critical }.map(\.description) + alarmTexts
         }
     }

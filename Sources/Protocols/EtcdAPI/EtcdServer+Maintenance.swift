@@ -107,7 +107,7 @@ extension EtcdServer {
         guard call.isOpen else { return }
         ask(.read(.snapshot, .linearizable), for: call, by: call.caller) { [environment, replica] answer in
             guard case .snapshot(let state) = answer, call.isOpen else { return }
-            let backup = BackupStream(state.inFormat8, includesPacks: true, replica: replica)
+            let backup = BackupStream(state, includesPacks: true, replica: replica)
             var size = 0
             let (hasher, revision) = (environment.makeSHA256(), state.etcdRevision)
             let send = { (blob: [UInt8]) in

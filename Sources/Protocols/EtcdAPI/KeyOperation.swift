@@ -52,34 +52,16 @@ final class KeyOperation {
     func start() throws(EtcdError) {
         try server.validate(operation)
         guard mayWrite else { return submit() }
-        // From disk format 7 on, apply checks the limits.
-        let isBeforeUpgrade: Bool = server.replica.logContents < .backups
-        if isBeforeUpgrade, server.replica.stateMachine.needsUpgrade(for: operation) { return try awaitUpgrade() }
         guard operation.depth <= RequestOp.maximumWriteDepth else {
             throw EtcdError(
                 .invalidArgument,
                 "the request may write, and exceeds the limit of \(RequestOp.maximumWriteDepth) nested transactions. Nothing was changed"
             )
         }
-        if isBeforeUpgrade, operation.put == nil {
-            try server.replica.stateMachine.checkCostBeforeLogging(of: operation)
-        }
         submit()
     }
 
     private func restart() { call.attempt(start) }
-
-    /// Retries a write that needs disk format 7. A new cluster reaches it within seconds, and a single node with its
-    /// first command of this API.
-    private func awaitUpgrade() throws(EtcdError) {
-        guard server.mayWait(call) else {
-            throw EtcdError(
-                .failedPrecondition,
-                "the request exceeds the limits of release 0.4 (\(StateMachine.formerEtcdLimits)). Nothing was changed: upgrade every member to 0.5 or later, start any that is down, and remove --max-format 6 if it is set"
-            )
-        }
-        server.countRevisions(for: call) { [self] in server.later(call, start) }
-    }
 
     private func submit() {
         let request: ClientRequest.Body =

@@ -18,10 +18,9 @@ extension FormatFile {
 
     /// Completes an accepted invitation at startup. `FORMAT` changes last, so an interrupted attempt is repeated.
     /// - Parameter instance: the node's new instance ID. The old one has voted in terms that are now forgotten.
-    /// - Parameter initial: the format of a new directory.
     /// - Returns: the operations, and `FORMAT` after them; `nil` if there is nothing to discard.
     public func discardingLog(
-        in image: some DirectoryImage, instance: @autoclosure () -> InstanceID, initial: LogContents
+        in image: some DirectoryImage, instance: @autoclosure () -> InstanceID
     ) throws(DiskReadFailure) -> (format: FormatFile, operations: [DiskOperation])? {
         guard let invitation, invitation.discardsLog else { return nil }
         var operations: [DiskOperation] = []
@@ -33,7 +32,7 @@ extension FormatFile {
         operations += try image.names(in: "").filter(files.contains).map { .remove(path: $0) }
         operations.append(.syncDirectory(path: ""))
         if invitation == .freshStart {
-            let fresh = FormatFile(nodeID: nodeID, instance: instance(), clusterID: .none, logContents: initial)
+            let fresh = FormatFile(nodeID: nodeID, instance: instance(), clusterID: .none)
             return (fresh, operations + fresh.operations())
         }
         var next = FormatFile(nodeID: nodeID, instance: instance(), clusterID: .none, formerClusterID: formerClusterID)

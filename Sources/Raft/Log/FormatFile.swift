@@ -6,7 +6,7 @@ import Bytes
 ///
 /// Format 3 is an empty directory that also has `"former_cluster_id"`, after `cluster_id`; an invited node adds `"invited_by"` and
 /// `"discards_log"` (``AcceptedInvitation``). Formats from 4 on tell what the log may hold
-/// (``LogContents``). The format of a member's directory never decreases.
+/// (``DiskFormat``). The format of a member's directory never decreases.
 public struct FormatFile: Sendable, Equatable {
     public static let path = "FORMAT"
 
@@ -14,7 +14,7 @@ public struct FormatFile: Sendable, Equatable {
     /// with it, and refuse it by this version.
     static let waitingVersion: UInt64 = 3
     /// The newest readable version.
-    static let newestVersion = LogContents.newest.rawValue
+    static let newestVersion = DiskFormat.newest.rawValue
 
     public let nodeID: String
     public let instance: InstanceID
@@ -23,47 +23,21 @@ public struct FormatFile: Sendable, Equatable {
     /// The cluster in which this node was a member with a disk that is lost. The node must not form another cluster.
     /// - Invariant: `.none` if `clusterID` is known
     public var formerClusterID: ClusterID
-    public var logContents: LogContents
+    /// A binary that does not know this format must not open the directory.
+    public var diskFormat: DiskFormat
     /// - Invariant: `nil` without `formerClusterID`
     public var invitation: AcceptedInvitation?
 
-    /// The newest kind of command that the log may hold. A program that does not know it would take it for invalid and make another state of
-    /// the log, so it must not start with it. The number is the format version.
-    public enum LogContents: UInt64, Sendable, Comparable, CaseIterable {
-        case first = 2
-        /// Commands whose times may be earlier than those before.
-        case fallingTimes = 4
-        /// Changes of tokens.
-        case tokens = 5
-
-        /// Entries that tell what the log may have from then on (`Operation.upgrade`), and all that depends on them.
-        case upgrades = 6
-        /// Backup holds and the record of the last backup.
-        case backups = 7
-        /// The format of release 0.6.
-        case format8 = 8
-        /// The format of release 0.7.
-        case format9 = 9
-
-        public static let newest = LogContents.format9
-        /// The format that a directory starts with if its cluster may still return to an earlier release.
-        public static let previous: LogContents = .backups
-        /// The values of `--max-format`. Earlier formats have no upgrade entry that could be withheld.
-        public static let holdable: [LogContents] = allCases.filter { $0 >= .upgrades }
-
-        public static func < (left: LogContents, right: LogContents) -> Bool { left.rawValue < right.rawValue }
-    }
-
     public init(
         nodeID: String, instance: InstanceID, clusterID: ClusterID, formerClusterID: ClusterID = .none,
-        logContents: LogContents = .first
+        diskFormat: DiskFormat = .oldestWritable
     ) {
         precondition(clusterID == .none || formerClusterID == .none, "a member that waits to become one")
         self.nodeID = nodeID
         self.instance = instance
         self.clusterID = clusterID
         self.formerClusterID = formerClusterID
-        self.logContents = logContents
+        self.diskFormat = diskFormat
     }
 
     /// The reason why a directory cannot be used.
@@ -83,7 +57,7 @@ public struct FormatFile: Sendable, Equatable {
 
     public func encode() -> [UInt8] {
         let isWaiting = formerClusterID != .none
-        let version = isWaiting ? Self.waitingVersion : logContents.rawValue
+        let version = isWaiting ? Self.waitingVersion : diskFormat.rawValue
         let former = JSONObject.Member(key: "former_cluster_id", value: .string(formerClusterID.description))
         let invited: [JSONObject.Member] =
             invitation.map {
@@ -120,7 +94,7 @@ public struct FormatFile: Sendable, Equatable {
         let invitation: AcceptedInvitation? = object["invited_by"]?.string.flatMap { address in
             object["discards_log"]?.bool.map { AcceptedInvitation(address: address, discardsLog: $0) }
         }
-        guard let version = object["format_version"]?.uint64, version >= LogContents.first.rawValue,
+        guard let version = object["format_version"]?.uint64, version >= DiskFormat.v2.rawValue,
             object.members.count == (version == waitingVersion ? (invitation == nil ? 5 : 7) : 4),
             let nodeID = object["node_id"]?.string,
             let instance = object["instance_id"]?.string.flatMap(RandomID.init(hex:)),
@@ -139,7 +113,7 @@ public struct FormatFile: Sendable, Equatable {
         }
         return FormatFile(
             nodeID: nodeID, instance: instance, clusterID: clusterID,
-            logContents: LogContents(rawValue: version) ?? .first)
+            diskFormat: DiskFormat(rawValue: version) ?? .v2)
     }
 
     /// Replaces the file, atomically.

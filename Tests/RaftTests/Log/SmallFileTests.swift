@@ -200,9 +200,9 @@ struct SmallFileTests {
 
     @Test(
         "A log whose times may fall is of format 4, one with tokens of format 5: older programs refuse them",
-        arguments: [(.fallingTimes, 4), (.tokens, 5)] as [(FormatFile.LogContents, Int)])
-    func formatOfNewerLogs(contents: FormatFile.LogContents, version: Int) throws {
-        let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster, logContents: contents)
+        arguments: [(.fallingTimes, 4), (.tokens, 5)] as [(DiskFormat, Int)])
+    func formatOfNewerLogs(contents: DiskFormat, version: Int) throws {
+        let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster, diskFormat: contents)
         #expect(text(format.encode()).hasPrefix(#"{"format_version":\#(version),"#))
         #expect(try FormatFile.decode(format.encode()) == format)
         var directory = MemoryDirectory()

@@ -12,14 +12,13 @@ import Tiers
 struct ArchiverTests {
     private func cluster(_ change: (inout SimulationSettings) -> Void = { _ in }) throws -> Simulation {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.purge.delayMilliseconds = 500
         settings.replica.contents.urgentSweepMilliseconds = 200
         settings.replica.archive.idleMilliseconds = 300
         change(&settings)
         let simulation = Simulation(settings, seed: 1)
         for place in 0..<(settings.founders ?? settings.nodes) { simulation.start(place) }
-        try simulation.wait { simulation.hasConverged && simulation.leader?.replica?.mayLog(format: .format8) == true }
+        try simulation.wait { simulation.hasConverged && simulation.leader?.replica?.mayLog(format: .v8) == true }
         return simulation
     }
 

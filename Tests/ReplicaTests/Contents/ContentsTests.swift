@@ -17,7 +17,6 @@ import Tiers
 
     init() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.contents.inlineBytes = 0
         settings.replica.contents.backupHoldMilliseconds = 20_000
         let simulation = try Simulation.formed(settings)

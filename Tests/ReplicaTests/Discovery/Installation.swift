@@ -33,7 +33,6 @@ final class Installation {
         var settings = SimulationSettings()
         settings.nodes = machines
         settings.hasSeveralClusters = true
-        settings.publishesAttributes = true
         settings.replica.loneStartMilliseconds = ReplicaSettings.loneStartMillisecondsOfCluster
         settings.network.timeoutMicroseconds = 1_000 * settings.replica.raft.electionTimeoutMaxMilliseconds
         settings.network.administrationTimeoutMicroseconds = 1_000 * PeerTimeouts.administrationMilliseconds

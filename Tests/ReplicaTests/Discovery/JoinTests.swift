@@ -182,7 +182,6 @@ import Tiers
         var settings = SimulationSettings()
         settings.nodes = 4
         settings.founders = 3
-        settings.publishesAttributes = true
         settings.replica.comparisonIntervalMilliseconds = 3_600_000
         let simulation = try Simulation.formed(settings)
         let addresses = { (place: Int) in

@@ -14,7 +14,6 @@ import Tiers
     private static func meeting(_ nodes: Int) throws -> Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         for node in simulation.nodes {
@@ -70,7 +69,6 @@ import Tiers
     {
         var settings = SimulationSettings()
         settings.hasSeveralClusters = true
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         try simulation.put("key", "old", at: 0)
         simulation.restore(try simulation.replica(0).stateMachine, at: 0)

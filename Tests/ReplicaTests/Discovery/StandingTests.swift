@@ -75,7 +75,6 @@ import Tiers
 
     @Test(.slow) func aRemovalOutlastsASnapshotAndAJoinUndoesIt() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.snapshotEntries = 1
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2_000)

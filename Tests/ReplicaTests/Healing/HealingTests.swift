@@ -15,7 +15,6 @@ import Tiers
         var settings = SimulationSettings()
         settings.nodes = nodes ?? founders
         settings.founders = founders
-        settings.publishesAttributes = true
         settings.replica.contents.inlineBytes = 0
         settings.replica.healing.replacementMilliseconds = 10_000
         settings.replica.healing.learnerExpiryMilliseconds = 20_000
@@ -208,11 +207,10 @@ import Tiers
 
     @Test(.slow) func aReplacementUnderAFormatHoldIsRecordedAfterIt() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.healing.replacementMilliseconds = 10_000
         let simulation = Simulation(settings, seed: 1)
         let holder = 2
-        simulation.nodes[holder].maxFormat = .format8
+        simulation.nodes[holder].maxFormat = .v8
         simulation.startAll()
         simulation.run(forMilliseconds: 5_000)
         try simulation.change(.transfer(to: "n2"), at: 1)
@@ -329,7 +327,7 @@ import Tiers
         (settings.nodes, settings.founders, settings.publishesAttributes) = (2, 1, true)
         settings.replica.healing.learnerExpiryMilliseconds = 10_000
         let simulation = Simulation(settings, seed: 1)
-        for node in simulation.nodes { node.maxFormat = .format8 }
+        for node in simulation.nodes { node.maxFormat = .v8 }
         simulation.nodes[1].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: true)
         for place in 0...1 { simulation.start(place) }
         simulation.run(forMilliseconds: 5_000)

@@ -8,7 +8,6 @@ import Tiers
 @Suite struct ReadersTests {
     @Test(.slow) func onlyFollowersWithReadersLearnOfACommitAtOnce() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.network.delayMicroseconds = 50...50
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 3000)

@@ -18,7 +18,6 @@ struct SlowCluster {
     ) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         settings.replica.log = SegmentedLog.Settings(segmentSize: 512 << 10, maxBatchSize: 256 << 10)
         settings.replica.raft.maxBytesPerAppend /= Self.scale
         settings.replica.raft.maxInflightBytes /= Self.scale
@@ -35,7 +34,7 @@ struct SlowCluster {
         wire(links)
         simulation.startAll()
         try wait(seconds: 20) { [simulation] in
-            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .format9) == true }
+            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v9) == true }
         }
         simulation.run(forMilliseconds: 3_000)
     }

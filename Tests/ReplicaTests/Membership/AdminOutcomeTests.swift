@@ -69,7 +69,6 @@ private final class Admin {
         var settings = SimulationSettings()
         settings.nodes = 5
         settings.founders = 4
-        settings.publishesAttributes = true
         settings.network.timeoutMicroseconds = 1_000 * settings.replica.raft.electionTimeoutMaxMilliseconds
         settings.network.administrationTimeoutMicroseconds = 1_000 * PeerTimeouts.administrationMilliseconds
         simulation = try Simulation.formed(settings, seed: seed)

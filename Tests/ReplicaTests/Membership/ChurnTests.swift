@@ -14,7 +14,6 @@ import Tiers
         var settings = SimulationSettings()
         settings.nodes = 7
         settings.founders = [1, 3, 5][Int(seed % 3)]
-        settings.publishesAttributes = seed % 2 == 0
         settings.replica.snapshotEntries = seed % 4 < 2 ? 100_000 : 40
         let simulation = try Simulation.formed(settings, seed: seed)
         let load = ClientLoad(simulation, clients: 6)

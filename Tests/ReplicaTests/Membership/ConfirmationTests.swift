@@ -50,7 +50,6 @@ import Tiers
     func anotherLeadsThatReachesTheOthers(nodes: Int) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
@@ -66,7 +65,6 @@ import Tiers
 
     @Test(.slow) func nobodyIsReadyWhileNobodyReachesAnother() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         for node in simulation.nodes { simulation.network.refuse(.log, from: node.place) }
@@ -96,7 +94,6 @@ import Tiers
     /// Another leader would wait for the same disks.
     @Test(.slow) func slowDisksAreToldAndNobodyResigns() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
@@ -111,7 +108,6 @@ import Tiers
     /// A follower whose requests do not get through sends its clients elsewhere, and takes them back later.
     @Test(.slow) func aFollowerThatDoesNotReachItsLeaderIsUnready() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         let follower = try simulation.roles().followers[0]

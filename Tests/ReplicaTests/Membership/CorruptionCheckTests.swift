@@ -14,7 +14,6 @@ import Tiers
         var settings = SimulationSettings()
         settings.nodes = nodes
         settings.founders = founders
-        settings.publishesAttributes = true
         settings.replica.comparisonIntervalMilliseconds = interval
         return settings
     }

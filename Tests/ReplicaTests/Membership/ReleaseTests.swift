@@ -21,7 +21,6 @@ import Tiers
     /// An upgraded node whose `FORMAT` an older program could still use.
     @Test(.slow) func nothingNewIsLoggedBeforeEveryDirectoryRefusesOlderPrograms() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         for node in simulation.nodes { simulation.kill(node.place) }
@@ -37,12 +36,12 @@ import Tiers
         let ask = { try simulation.ask(.write(Self.token), at: 0) }
         simulation.run(forMilliseconds: 6000)
         let states = try simulation.nodes.map { try simulation.replica($0.place) }
-        #expect(states[1].storage.logContents == .first)
+        #expect(states[1].storage.diskFormat == .v2)
         #expect(states[0].stateMachine.memberAttributes.contains { $0.version == "0.12" })
         #expect(try ask().isUnavailable)
         #expect(states.allSatisfy { !$0.mayTimeFall })
         simulation.nodes[1].hasNoSpace = false
-        let isUpgraded = { states.allSatisfy { $0.isUpgraded && $0.storage.logContents == .newest } }
+        let isUpgraded = { states.allSatisfy { $0.isUpgraded && $0.storage.diskFormat == .newest } }
         try #require(simulation.run(withinMilliseconds: 20_000, until: isUpgraded), "\(simulation.troubles)")
         guard case .outcome(.token(.created)) = try ask() else { throw Violation("\(simulation.troubles)") }
         #expect(

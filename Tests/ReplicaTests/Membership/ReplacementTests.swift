@@ -12,7 +12,6 @@ import Tiers
     private static func formed(seed: UInt64 = 1, nodes: Int = 3) throws -> Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         settings.replica.comparisonIntervalMilliseconds = 3_600_000
         let simulation = try Simulation.formed(settings, seed: seed)
         let isKnown = {

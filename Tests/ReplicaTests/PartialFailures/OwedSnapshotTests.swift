@@ -8,7 +8,6 @@ import Tiers
 @Suite struct OwedSnapshotTests {
     @Test(.slow, arguments: [0, 8]) func aLeaderWithAHungDiskGivesWay(chunksBefore: Int) throws {
         var settings = SnapshotTests.eager
-        settings.publishesAttributes = true
         settings.replica.snapshotChunkBytes = 256
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2_000)

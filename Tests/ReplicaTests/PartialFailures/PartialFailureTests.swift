@@ -79,7 +79,7 @@ import Tiers
 
     /// Members that hold an older format ping each other only while they have no leader.
     @Test(.slow) func anOldFailureIsForgottenWithoutPings() throws {
-        let cluster = try WatchedCluster(nodes: 3, seed: 3) { for node in $0.nodes { node.maxFormat = .format8 } }
+        let cluster = try WatchedCluster(nodes: 3, seed: 3) { for node in $0.nodes { node.maxFormat = .v8 } }
         for place in 1...2 { cluster.simulation.kill(place) }
         for place in 1...2 {
             cluster.simulation.run(forMilliseconds: 5_000)

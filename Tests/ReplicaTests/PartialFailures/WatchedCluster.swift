@@ -19,7 +19,6 @@ final class WatchedCluster {
     init(nodes: Int, seed: UInt64, prepare: (Simulation) -> Void = { _ in }) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         settings.replica.log = SegmentedLog.Settings(segmentSize: 256 << 10, maxBatchSize: 128 << 10)
         settings.replica.smallWriteBytes = 2_000
         settings.replica.placement.patienceMilliseconds = 3_000

@@ -16,7 +16,6 @@ import Tiers
 
     init() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.maxInlineChanges = 5
         settings.replica.maxHistorySize = 1 << 20
         simulation = try Simulation.formed(settings)

@@ -16,7 +16,6 @@ import Tiers
     ) throws -> Simulation {
         var settings = SimulationSettings()
         change(&settings)
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings, seed: seed)
         let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.isUpgraded == true } }
         try #require(simulation.run(withinMilliseconds: 5000, until: isUpgraded), "\(simulation.troubles)")
@@ -169,10 +168,9 @@ import Tiers
     func theLogSaysThatAllMembersKnowLostLeases(nodes: Int) throws {
         let simulation = try Self.cluster {
             $0.nodes = nodes
-            $0.publishesAttributes = true
         }
         _ = try Self.token(Self.grant(), simulation)
-        let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.stateMachine.logContents == .newest } }
+        let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest } }
         #expect(simulation.run(withinMilliseconds: 5000, until: isUpgraded), "\(simulation.troubles)")
     }
 

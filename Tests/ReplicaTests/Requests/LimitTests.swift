@@ -47,7 +47,6 @@ import Tiers
         var settings = SimulationSettings()
         settings.replica.archive.isEnabled = false
         settings.replica.maxStateSize = 10_000
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 3000)
         func isWritten(_ name: String = "chat/a", _ change: (inout SessionWrite) -> Void) throws -> Bool {

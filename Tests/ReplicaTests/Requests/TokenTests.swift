@@ -15,7 +15,6 @@ import Tiers
     private static func cluster(nodes: Int, old: Int? = nil) throws -> Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         for node in simulation.nodes {
             let version = node.place == old ? "0.2.0" : "0.3.0"
@@ -63,7 +62,6 @@ import Tiers
     @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func nobodyJudgesByOldTokensOnceAChangeIsAcknowledged(seed: UInt64) throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings, seed: seed)
         simulation.run(forMilliseconds: 2000)
         let followers = try simulation.roles().followers

@@ -17,7 +17,6 @@ import Tiers
 
     @Test func aNodeThatHasNotAppliedAChangeOfTheTokensDoesNotTrustItsOwn() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()

@@ -79,7 +79,6 @@ private final class Deployment {
         advice = try Self.advice(under: hasQuota ? "## Disk quotas" : "## Sizing")
         var settings = SimulationSettings()
         settings.nodes = random.pick([1, 3, 3, 3, 5])
-        settings.publishesAttributes = true
         settings.replica.log = SegmentedLog.Settings(segmentSize: UInt64(segment), maxBatchSize: segment / 4)
         if let snapshotLogBytes { settings.replica.snapshotLogBytes = snapshotLogBytes }
         if hasQuota {

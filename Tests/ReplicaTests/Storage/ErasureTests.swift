@@ -13,7 +13,6 @@ struct ErasureTests {
 
     private func cluster(_ change: (inout SimulationSettings) -> Void = { _ in }) throws -> Simulation {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.purge.delayMilliseconds = 500
         settings.replica.contents.urgentSweepMilliseconds = 200
         change(&settings)
@@ -22,7 +21,7 @@ struct ErasureTests {
         for place in founders { simulation.start(place) }
         try simulation.wait {
             simulation.hasConverged
-                && founders.allSatisfy { simulation.nodes[$0].replica?.mayLog(format: .format8) == true }
+                && founders.allSatisfy { simulation.nodes[$0].replica?.mayLog(format: .v8) == true }
         }
         return simulation
     }

@@ -13,14 +13,13 @@ struct ShippingTests {
 
     init() throws {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica.snapshotEntries = 20
         settings.replica.purge.delayMilliseconds = 500
         settings.replica.contents.inlineBytes = 0
         settings.replica.contents.sweepMilliseconds = 200
         settings.replica.contents.urgentSweepMilliseconds = 200
         let simulation = try Simulation.formed(settings)
-        try simulation.wait { simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .format9) == true } }
+        try simulation.wait { simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v9) == true } }
         self.simulation = simulation
     }
 

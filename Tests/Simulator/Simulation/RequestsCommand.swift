@@ -32,7 +32,6 @@ final class RequestsCommand {
 
     private init() {
         var settings = SimulationSettings()
-        settings.publishesAttributes = true
         settings.replica = ReplicaSettings(raft: RaftSettings(), log: SegmentedLog.Settings(segmentSize: 9 << 20))
         // Fixed delays, so that an unrelated random draw does not change how inputs are batched.
         settings.network.delayMicroseconds = 200...200

@@ -41,7 +41,6 @@ public struct Trial {
         settings.replica.snapshotChunkBytes = random.pick([1 << 10, 1 << 20])
         settings.replica.maxPendingBytes = random.pick([2 << 10, 64 << 20])
         settings.namesPeers = random.pick([true, false])
-        settings.publishesAttributes = true
         if seed.isMultiple(of: 2) { settings.replica.maxHistorySize = 16 << 10 }
         if seed % 5 == 1 { settings.replica.maxInlineChanges = 3 }
         settings.hasShortTurns = seed.isMultiple(of: 3)

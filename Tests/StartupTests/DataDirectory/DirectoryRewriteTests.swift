@@ -32,7 +32,7 @@ import Testing
         let image = FileDirectoryImage(directory: directory)
         let format = try FormatFile.decode(folder.contents("cluster-n1/FORMAT"))
         #expect(format.instance == identity.instance && format.clusterID == configuration.clusterID)
-        #expect(format.logContents == .previous)
+        #expect(format.diskFormat == .previous)
         let start = try ReplicaStart.recover(
             identity: identity,
             formation: Formation(identity: identity, address: "h:1", isAddressExplicit: true, peers: []),
@@ -44,8 +44,8 @@ import Testing
         #expect(try folder.mode("cluster-n1") == 0o700)
     }
 
-    @Test(arguments: [FormatFile.LogContents.backups, .format8])
-    func theDirectoryHasTheFormatOfItsState(format: FormatFile.LogContents) throws {
+    @Test(arguments: [DiskFormat.v7, .v8])
+    func theDirectoryHasTheFormatOfItsState(format: DiskFormat) throws {
         let identity = Identity(nodeID: "n1", instance: .random())
         let configuration = Configuration(
             clusterID: .random(),
@@ -55,7 +55,7 @@ import Testing
         state.apply(LogEntry(term: 1, index: 1, kind: .command, payload: payload))
         state = state.rebased(to: LogPosition(index: 2, term: 1), configuration: configuration)
         try DirectoryRewrite.write(state, identity: identity, term: 1, into: folder.at("d"))
-        #expect(try FormatFile.decode(folder.contents("d/FORMAT")).logContents == format)
+        #expect(try FormatFile.decode(folder.contents("d/FORMAT")).diskFormat == format)
     }
 
     @Test func nothingIsWrittenOverAnotherDirectory() throws {

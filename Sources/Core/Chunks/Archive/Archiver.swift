@@ -153,7 +153,7 @@ public struct Archiver {
         guard term > 0, !view.isStopping else { return }
         // It polls for new and deleted entries, so that writes cost it nothing.
         wake(at: view.now.advanced(byMilliseconds: settings.packScanMilliseconds / 5))
-        guard !view.isCorrupt(store.identity.instance), view.state.logContents >= .format8 else { return }
+        guard !view.isCorrupt(store.identity.instance), view.contentsObstacle == nil else { return }
         let turn: Turn = Turn(view: view, leadership: leadership)
         advanceBatch(turn)
         guard isIdle, view.state.lastApplied >= lastEntry.index else { return }
@@ -199,7 +199,7 @@ public struct Archiver {
 
     /// The bytes of the state that archiving will free when they are needed.
     public func reclaimableBytes(of state: borrowing StateMachine) -> Int {
-        settings.archive.isEnabled && state.logContents >= .format8 && obstacle == nil ? state.archivableBytes : 0
+        settings.archive.isEnabled && obstacle == nil ? state.archivableBytes : 0
     }
 
     /// Makes space for a write that exceeds the state limit.
@@ -217,7 +217,6 @@ public struct Archiver {
         if let obstacle { return "archiving has stopped, since \(obstacle)" }
         guard state.residentSessionBytes > 0 else { return nil }
         guard settings.archive.isEnabled else { return "--archive-after never keeps conversations in memory" }
-        guard state.logContents >= .format8 else { return "archiving needs disk format 8" }
         return """
             archiving can free only \(state.archivableBytes) bytes, since keys, the \(state.sessionLogCount) session \
             logs' states and indexes, and their newest entries below 1 KiB stay in memory

@@ -18,9 +18,6 @@ extension ChunkStore {
         return status
     }
 
-    /// True if it has a file, or the state refers to a chunk.
-    public var hasChunks: Bool { ledger.count > 0 }
-
     /// The size of the chunks that no member has; 0 unless all members have responded.
     public var lostBytes: Int { repair.lostBytes }
 

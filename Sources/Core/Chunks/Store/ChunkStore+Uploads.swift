@@ -44,7 +44,7 @@ extension ChunkStore {
     func uploadPacks(_ batch: ArchiveBatch, _ view: ClusterView) -> Upload {
         let upload = Upload(number: takeNumber(), transfer: nil)
         upload.isPacks = true
-        upload.isRewrite = !batch.command.released.isEmpty && view.state.logContents >= .format9
+        upload.isRewrite = !batch.command.released.isEmpty
         upload.waitingSince = view.now
         upload.renew(under: view.sweep)
         for (bytes, pack) in zip(batch.packs, batch.command.packs) {
@@ -206,12 +206,7 @@ extension ChunkStore {
     private func failure(of upload: Upload, _ view: ClusterView) -> RequestFailure? {
         let waited: UInt64 = view.now.milliseconds(since: upload.waitingSince)
         let isLate: Bool = waited >= settings.contents.unreachableMilliseconds
-        // A cluster that has just formed needs a moment to find out that all members are new enough.
-        if let reason = view.contentsObstacle,
-            isLate || view.state.memberAttributes.contains(where: { !$0.isAtLeast(.withUpgrades) })
-        {
-            return .unavailable(reason: reason)
-        }
+        if let reason = view.contentsObstacle, isLate { return .unavailable(reason: reason) }
         guard isLate || upload.holders.values.contains(where: { $0.obstacle != nil }) else { return nil }
         var full: [String] = []
         var behind: [String] = []

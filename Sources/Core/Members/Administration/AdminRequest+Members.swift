@@ -36,7 +36,7 @@ extension AdminRequest {
         return .leave(nodeID: name, member: configuration.member(calledBy: name)?.number, losesCopies: losesCopies)
     }
 
-    /// The request as releases before 0.11 read it.
+    /// The request without the member's number, which its sender may not know.
     public var unnumbered: AdminRequest {
         guard case .leave(let name, _, _) = self else { return self }
         return .leave(nodeID: name, losesCopies: losesCopies)

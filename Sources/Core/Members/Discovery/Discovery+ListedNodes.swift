@@ -10,12 +10,10 @@ extension Discovery {
         } else if standing == .provisional, address == settings.join?.target {
             followJoinChain(from: header, at: address)
         }
-        let response = header
         let header = header.flatMap { $0.clusterID == .none || $0.sender.instance == identity.instance ? nil : $0 }
         let answer = header.map { ListedNodes.Found(name: $0.sender.nodeID, cluster: $0.clusterID) }
         listedNodes.take(answer, from: address, isForeign: answer.map { $0.cluster != view.clusterID } ?? false)
         if let answer { requestInvitation(to: answer.cluster, at: address, view, now: now) }
-        if let response { checkOlderRelease(response, at: address, view, now: now) }
         let trouble = otherClusters(view)
         guard trouble != reported.otherClusters else { return }
         reported.otherClusters = trouble

@@ -36,7 +36,7 @@ extension Discovery {
                 switch result {
                 case .response(let response):
                     response.header.sender == leader.sender ? nil : "\(response.header.sender) responds there"
-                case .failure(let reason, _), .starting(let reason): reason
+                case .failure(let reason), .starting(let reason): reason
                 }
             callBack(
                 leader, token: token, at: failure == nil ? [] : remaining, failure: failure.map { firstFailure ?? $0 })

@@ -59,19 +59,14 @@ extension Discovery {
     func affiliationEnded(_ result: QueryResult, at address: String, _ view: View, now: Instant) {
         survey?.pending.remove(address)
         guard isSurveying, view.hasNeverGrown else { return }
-        survey?.olderReleases.remove(address)
         switch result {
-        case .failure(_, isUnreadable: false), .starting:
+        case .failure, .starting:
             survey?.empty.remove(address)
             findings.noteFailure(at: address)
             // A node that serves its data continues to.
             if case .starting = result, !takeover.hasData || standing != .member { findings.noteStarting(at: address) }
             // The peer may be restarting to form a cluster with this node, which a write here would prevent.
             if mayStartAfresh(view) { survey?.awaitsDeadline = true }
-        case .failure(_, isUnreadable: true):
-            survey?.olderReleases.insert(address)
-            survey?.awaitsDeadline = true
-            if !takeover.hasData { confirm(.founder, at: address, view) }
         case .response(let response):
             guard case .affiliation(let peer) = response.body else { break }
             take(peer, response.header, at: address, view)
@@ -125,16 +120,8 @@ extension Discovery {
         }
     }
 
-    /// For a release that has no affiliation, the response to the greeting shows whether the node has a cluster.
-    func checkOlderRelease(_ header: PeerHeader, at address: String, _ view: View, now: Instant) {
-        guard isSurveying, survey?.olderReleases.contains(address) == true else { return }
-        noteResponse(from: header, at: address, isEmpty: header.clusterID == .none)
-        if !takeover.hasData { confirm(.founder, at: address, view) }
-        settleSurvey(view, now: now)
-    }
-
-    /// An invitation shows that a cluster has a member here, and a heartbeat that it works. Both come from any release,
-    /// and by any name of this address.
+    /// An invitation shows that a cluster has a member here, and a heartbeat that it works. Both come by any name of
+    /// this address.
     func noteForeignHeartbeat(of cluster: ClusterID, _ view: View, now: Instant) {
         guard isSurveying, takeover.hasData, survey?.claimant == cluster else { return }
         survey?.claimant = .none

@@ -80,8 +80,7 @@ extension Discovery {
 
     public enum QueryResult: Sendable {
         case response(PeerResponse)
-        /// - Parameter isUnreadable: true if the recipient's release does not know the request.
-        case failure(String, isUnreadable: Bool)
+        case failure(String)
         /// The recipient is still reading its directory.
         case starting(String)
     }

@@ -6,7 +6,6 @@ import Raft
 struct JoinChain {
     /// The nodes that have responded in the walk under way; `nil` between two walks.
     private var path: [PeerHeader]?
-    private var hasMetCluster = false
     /// True if, by the last walk, this node's empty cluster is the one that stays.
     private(set) var isFounder = false
     /// The remedy if the last walk found a cycle without any cluster.
@@ -16,12 +15,11 @@ struct JoinChain {
     /// - Parameter first: of a response from this node's own target; `nil` if that does not respond.
     mutating func begin(at first: PeerHeader?) -> Bool {
         guard path == nil else { return false }
-        guard let first else {
+        guard first != nil else {
             self = JoinChain()
             return false
         }
         path = []
-        hasMetCluster = first.clusterID != .none
         return true
     }
 
@@ -30,9 +28,7 @@ struct JoinChain {
         guard let visited = path else { preconditionFailure("a result outside a walk") }
         var ended = JoinChain()
         switch result {
-        // A node of an older release does not name its target, and may be waiting for this one.
-        case .failure(_, let isUnreadable): ended.isFounder = isUnreadable && !hasMetCluster
-        case .starting: break
+        case .failure, .starting: break
         case .response(let response):
             guard case .joinCheck(let next?) = response.body, next.utf8.count <= PeerCodec.maximumAddressSize,
                 visited.count < Configuration.maximumMembers
@@ -41,7 +37,6 @@ struct JoinChain {
             let repeated = visited.firstIndex { $0.sender == node.sender }
             guard node.sender == own || repeated != nil else {
                 path?.append(node)
-                hasMetCluster = hasMetCluster || node.clusterID != .none
                 return next
             }
             ended.conclude(repeated.map { Array(visited[$0...]) } ?? visited + [node], own: own)

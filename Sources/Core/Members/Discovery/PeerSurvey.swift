@@ -10,8 +10,6 @@ struct PeerSurvey {
     private var founders: [(index: Int, sender: Identity, response: HelloResponse)] = []
     /// The addresses with a query in flight. Never iterated.
     var pending: Set<String> = []
-    /// The addresses of nodes that cannot read the query. Never iterated.
-    var olderReleases: Set<String> = []
     /// The addresses that have responded to the last query that they have no data. Never iterated.
     var empty: Set<String> = []
     /// The addresses whose cluster stores no data, although it may have members. Only for advice, and never iterated.

@@ -54,8 +54,6 @@ public struct Healer: Sendable {
     private static let joinerMilliseconds: UInt64 = 10_000
 
     public var sightings: Sightings = Sightings()
-    /// Removed disks that the log could not record yet, since its format is too old; with Unix times in milliseconds.
-    public var unrecorded: [(identity: Identity, timestamp: UInt64)] = []
     /// The time since which each learner has shown this leader no sign of life. Never iterated.
     private var silentSince: [Member.Number: Instant] = [:]
     /// The member that the current change is about, and what to log when that is done.

@@ -22,7 +22,7 @@ public struct Enrollment: Sendable {
     }
 
     public static let pauseMilliseconds: UInt64 = 50
-    /// A restart may lose one response. Releases before 0.6 fail every invitation.
+    /// A restart may lose one response.
     private static let maximumFailures = 4
 
     private let nodeID: String
@@ -61,8 +61,7 @@ public struct Enrollment: Sendable {
         }
     }
 
-    /// - Parameter isUnreadable: true if the node's release does not know the request.
-    public mutating func failed(_ reason: String, isUnreadable: Bool, members: Configuration) -> Step {
+    public mutating func failed(_ reason: String, members: Configuration) -> Step {
         switch takeRequest() {
         case .hello:
             guard !isInvited else { return .pause }
@@ -77,7 +76,7 @@ public struct Enrollment: Sendable {
                 \(nodeID) does not respond at \(address): \(reason). Start it, open its firewall, or fix the \
                 address: it needs the node's --cluster-port. With --join, that address is the node's --advertise-addr
                 """)
-        case .callback(let next): return isUnreadable ? begin(next) : callbackFailed(reason)
+        case .callback: return callbackFailed(reason)
         case .invitation:
             failures += 1
             guard failures == Self.maximumFailures else { return .pause }
@@ -85,7 +84,7 @@ public struct Enrollment: Sendable {
                 .conflict,
                 """
                 \(nodeID) at \(address) belongs to another cluster or is forming one, and does not respond to an \
-                invitation: \(reason). If it runs a release before 0.6, start it empty and with --join
+                invitation: \(reason). Check that it runs, and retry
                 """)
         }
     }

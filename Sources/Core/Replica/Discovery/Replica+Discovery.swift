@@ -29,15 +29,13 @@ extension Replica {
                 let channel: Channel = if case .hello = body { .control } else { .administration }
                 effects.append(.send(PeerRequest(header: header, body: body), to: target, channel, .query(query)))
             case .reply(let body, let header, let token): reply(body, to: header, token: token)
-            case .write(let operations): emitSideJob(SideWork(operations: operations, logContents: nil))
+            case .write(let operations): emitSideJob(SideWork(operations: operations))
             case .requestJoin(let target, let asLearner):
                 effects.append(
                     .requestJoin(to: target, nodeID: identity.nodeID, address: discovery.address, asLearner: asLearner))
-            case .record(let format):
-                recordedLogContents = format.logContents
-                record(format)
+            case .record(let format): record(format)
             case .restart(let operations):
-                emitSideJob(SideWork(operations: operations, logContents: nil, restarts: true))
+                emitSideJob(SideWork(operations: operations, restarts: true))
             case .stop(let message): stop(message)
             }
         }
@@ -52,7 +50,6 @@ extension Replica {
         effects.append(.send(request, to: hello.recipientAddress, .control, context))
     }
 
-    /// Not on the control channel: an older release closes the connection.
     func send(_ body: PeerRequest.Body, to instance: InstanceID, at address: String, _ context: SendContext) {
         let request = PeerRequest(header: raft.header(for: instance), body: body)
         effects.append(.send(request, to: address, .administration, context))

@@ -15,7 +15,7 @@ extension Replica {
         let known = recordedConfiguration
         let members = request.leaver.flatMap(known.member(calledBy:)) == nil ? raft.configuration : known
         let request = request.resolved(in: members)
-        if let refusal = refusal(of: request) ?? upgradeRefusal(of: request) {
+        if let refusal = refusal(of: request) {
             return effects.append(.administered(.refused(refusal), to: id))
         }
         administration.requests.append(
@@ -76,7 +76,6 @@ extension Replica {
         guard !previous.hasStalled else { return fail(previous, .stalled(identity.nodeID), now: now) }
         var pending = previous
         pending.request = pending.request.numbered(in: raft.configuration)
-        // A leader of an older release would not notice.
         if let mismatch = pending.request.mismatch(in: raft.configuration, isCurrent: false) {
             return fail(previous, mismatch, now: now)
         }
@@ -88,8 +87,7 @@ extension Replica {
         } else if let leader = raft.leader?.instance, let address = address(of: leader) {
             let number = administration.takeNumber()
             pending.beginAttempt(.asked(number: number, leader: leader))
-            let request = runs(.withWithdrawals, leader) ? pending.request : pending.request.unnumbered
-            send(.administer(request), to: leader, at: address, .administer(number))
+            send(.administer(pending.request), to: leader, at: address, .administer(number))
         } else {
             pending.wait(until: now)
         }
@@ -102,7 +100,7 @@ extension Replica {
         case .waiting: break
         case .queued: cancelChanges(now: now) { if case .own(pending.id) = $0.source { true } else { false } }
         case .asked(_, let leader):
-            guard runs(.withWithdrawals, leader), let address = address(of: leader) else { return }
+            guard let address = address(of: leader) else { return }
             send(.withdraw(pending.request), to: leader, at: address, .reminder)
         }
     }

@@ -58,7 +58,7 @@ extension Replica {
     /// True if all members have announced this node's own version. Another version might not know the commands of a comparison, or
     /// apply an entry differently.
     private var haveMembersOneVersion: Bool {
-        guard let version = attributes?.version else { return false }
+        guard let version = publication.attributes?.version else { return false }
         return raft.configuration.members.compactMap(\.instance).allSatisfy {
             stateMachine.attributes(of: $0)?.version == version
         }

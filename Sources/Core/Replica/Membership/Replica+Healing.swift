@@ -19,10 +19,6 @@ extension Replica {
         guard !discovery.standing.isWithdrawn, let view = healingView(now: now) else {
             return membership.healer.pause(in: raft.configuration)
         }
-        let unrecorded = membership.healer.unrecorded
-        membership.healer.unrecorded = unrecorded.filter {
-            !record(removalOf: $0.identity, now: now, wallClock: wallClock)
-        }
         let isIdle: Bool = raft.canReconfigure && membership.current == nil && membership.queue.isEmpty
         for output in membership.healer.step(view, mayChange: isIdle, now: now) {
             switch output {
@@ -42,16 +38,9 @@ extension Replica {
             return
         }
         let disk: Identity = Identity(nodeID: name, instance: instance)
-        if !mayLog(format: .format9) {
-            membership.healer.unrecorded.removeAll { $0.identity == disk }
-            membership.healer.unrecorded.append((disk, wallClock))
-        } else if !record(removalOf: disk, now: now, wallClock: wallClock) {
+        if propose(.purge(.noteRemoval(disk)), now: now, wallClock: wallClock) == nil {
             refuseChange(.unavailable, spaceRefusal ?? "the leader accepts no writes", now: now)
         }
-    }
-
-    private func record(removalOf disk: Identity, now: Instant, wallClock: UInt64) -> Bool {
-        propose(.purge(.noteRemoval(disk)), now: now, wallClock: wallClock) != nil
     }
 
     /// Notes the node that has responded at a member's address.

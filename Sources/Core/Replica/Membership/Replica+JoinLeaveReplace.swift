@@ -34,9 +34,7 @@ extension Replica {
 
     func dialFailed(_ number: UInt64, _ failure: SendFailure, now: Instant) {
         guard membership.current?.step == .dialling(number) else { return }
-        if let step = membership.current?.enrollment?.failed(
-            failure.reason, isUnreadable: failure.isUnreadable, members: raft.configuration)
-        {
+        if let step = membership.current?.enrollment?.failed(failure.reason, members: raft.configuration) {
             return enroll(step, now: now)
         }
         membership.current?.step = .dialled(nil)
@@ -117,20 +115,7 @@ extension Replica {
                 now: now)
         }
         guard disk != identity.instance else { return refuseChange(.conflict, Replica.isAlive(name), now: now) }
-        if let refusal = upgradeRefusal(of: .replace(nodeID: name, instance: instance)) {
-            return endChange(.refused(refusal), now: now)
-        }
         dial(address(of: member))
-    }
-
-    /// The refusal of a request that a member's release does not know; `nil` if all do. The member with the lost disk does not count.
-    func upgradeRefusal(of request: AdminRequest) -> AdminRefusal? {
-        guard case .replace(_, let lost, _) = request else { return nil }
-        let others = raft.configuration.members.compactMap(\.instance).filter { $0 != lost }
-        guard let old = others.first(where: { !runs(.withPositions, $0) }) else { return nil }
-        let name = raft.configuration.member(of: old)?.name ?? ""
-        return AdminRefusal(
-            code: .conflict, message: "\(name) runs a release that cannot replace disks: finish the upgrade first")
     }
 
     private static func isAlive(_ name: String) -> String {

@@ -75,7 +75,7 @@ extension Replica {
 
     /// Hands over to a voter that is better placed. With every round of pings.
     func drivePlacement(now: Instant) {
-        guard raft.canReconfigure, membership.current == nil, runs(.withPings, identity.instance),
+        guard raft.canReconfigure, membership.current == nil,
             let (number, reason) = leadershipTransfer.placement.takeMove(
                 of: condition(now: now), needsSpace: archiver.obstacle != nil && !archiver.hasSpace,
                 in: raft.currentTerm,

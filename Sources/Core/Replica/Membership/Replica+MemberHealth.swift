@@ -132,6 +132,7 @@ extension Replica {
     func unavailability(now: Instant) -> String {
         if let advice = discovery.advice(discoveryView) { return advice }
         if raft.isLeader, let corruptionReason { return corruptionReason }
+        if !acceptsWrites, raft.leader != nil, let reason = upgradeObstacle(to: .oldestWritable) { return reason }
         var others = raft.configuration.members.filter { $0.instance != identity.instance }
         // Followers do not contact each other while they have a leader, so their silence means nothing.
         if let leader = others.first(where: { $0.instance == raft.leader?.instance }) { others = [leader] }

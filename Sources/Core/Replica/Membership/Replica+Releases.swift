@@ -1,7 +1,7 @@
 import Raft
 import StateMachine
 
-/// The releases of nodes that are to become members. An older program skips entries that it cannot read, and would serve another state as if it were well.
+/// The releases of nodes that are to become members. Nothing else keeps a binary out that cannot read the log.
 struct ReleaseChecks {
     enum State: Equatable {
         case asked
@@ -40,8 +40,8 @@ extension Replica {
 
     /// Finds out whether a node reads the log of this cluster. Members do: they were asked when they became it.
     func admissibility(of identity: Identity, at address: String, now: Instant) -> Admissibility {
-        let needed = max(logContents, stateMachine.logContents).firstRelease
-        guard needed > Release(0, 1), !raft.configuration.isMember(identity.instance) else { return .admitted }
+        let needed = max(stateMachine.diskFormat, isPending(.upgrade) ? proposedFormat : .v2).requiredRelease
+        guard !raft.configuration.isMember(identity.instance) else { return .admitted }
         let release = releaseChecks.release(of: identity.instance)
         if let release, release >= needed { return .admitted }
         guard let check = releaseChecks.states[identity.instance], now < check.until else {
@@ -52,16 +52,15 @@ extension Replica {
         }
         guard let release else { return .pending }
         return .refused(
-            .tooOld(identity.nodeID, at: address, release: release.description, needed: needed.provisionalText))
+            .tooOld(identity.nodeID, at: address, release: release.description, needed: needed.description))
     }
 
-    /// - Parameter told: `nil` if there was no answer.
-    func releaseTold(_ instance: InstanceID, _ told: ToldRelease?, now: Instant) {
-        if told != nil, let member = raft.configuration.member(of: instance) {
+    /// - Parameter version: `nil` if there was no answer.
+    func releaseTold(_ instance: InstanceID, _ version: String?, now: Instant) {
+        if version != nil, let member = raft.configuration.member(of: instance) {
             membership.healer.noteProcess(of: member.number, now: now)
         }
-        if let contents = told?.logContents { upgrade.permitted[instance] = contents }
-        if let release = told.flatMap({ Release($0.version) }) {
+        if let release = version.flatMap(Release.init) {
             let until = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
             releaseChecks.note(.told(release), of: instance, until: until)
         }

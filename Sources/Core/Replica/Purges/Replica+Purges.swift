@@ -58,7 +58,7 @@ extension Replica {
 
     private func schedulePurge(now: Instant, wallClock: UInt64) {
         // A snapshot would keep an empty node from accepting an invitation.
-        guard raft.isLeader, mayLog(format: .format8), discovery.hasData || raft.configuration.members.count > 1 else {
+        guard raft.isLeader, acceptsWrites, discovery.hasData || raft.configuration.members.count > 1 else {
             purge.packs = (nil, .zero)
             purge.lastDiscard = 0
             return purge.mark = nil
@@ -66,11 +66,9 @@ extension Replica {
         let mark = stateMachine.purges.mark
         if purge.mark?.index != mark.index { purge.mark = (mark.index, now) }
         let waited = now.milliseconds(since: purge.mark?.since ?? now)
-        // A single node has no mark until a command raises its format. A mark in the future is from a wrong clock.
+        // A mark in the future is from a wrong clock.
         let isDue =
-            mark.index == 0
-            ? waited >= settings.purge.firstMarkMilliseconds
-            : max(wallClock, mark.timestamp) - min(wallClock, mark.timestamp) >= settings.purge.intervalMilliseconds
+            max(wallClock, mark.timestamp) - min(wallClock, mark.timestamp) >= settings.purge.intervalMilliseconds
         let isNew = isDue || stateMachine.purges.requested > stateMachine.purges.evictedThrough
         let isUnfinished = stateMachine.purges.isRequested || purge.packs.obstacle != nil
         guard isNew || isUnfinished && now >= purge.packs.retryAt, waited >= settings.purge.delayMilliseconds,
@@ -168,13 +166,6 @@ extension Replica {
     }
 
     private func purgeTrouble(now: Instant) -> Trouble? {
-        let hasOwnDeadline = settings.purge.deadlineMilliseconds != PurgeSettings.defaultDeadlineMilliseconds
-        if hasOwnDeadline || settings.maxSessionSize != nil, !mayLog(format: .format8),
-            formatHold(below: .format8) != nil
-        {
-            return .needsFormat8(
-                identity.nodeID, flag: settings.maxSessionSize == nil ? "purge-after" : "max-session-size")
-        }
         if let reason = purge.packs.obstacle { return .packsNotErased(reason: reason) }
         guard let erasure = purge.erasure, let obstacle = purge.status.obstacle,
             now.milliseconds(since: erasure.begunAt) > settings.purge.intervalMilliseconds

@@ -32,9 +32,9 @@ extension Replica {
             number: number, next: now.advanced(byMilliseconds: settings.stallRetryMilliseconds))
     }
 
-    /// Stops waiting for them, before a shutdown. The upgrade of a single node stays: a client's write depends on it.
+    /// Stops waiting for them, before a shutdown. An upgrade stays if a client's write waits for it.
     func abandonOwnWrites() {
-        for write in OwnWrite.allCases where write != .upgrade || raft.configuration.members.count > 1 {
+        for write in OwnWrite.allCases where write != .upgrade || writes.gated.isEmpty {
             guard let number = writes.own[write.rawValue].number else { continue }
             finishWrite(number, .failed(.unavailable(reason: "shutting down")))
         }

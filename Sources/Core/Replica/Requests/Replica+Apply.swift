@@ -75,7 +75,7 @@ extension Replica {
             if isNext, !apply(entry, now: now) { return }
             if !isNext || unapplied.isOnWorker { unapplied.append(entry) }
         }
-        if !unapplied.isEmpty, !unapplied.isOnWorker { needsFlush = true }
+        if !unapplied.isEmpty && !unapplied.isOnWorker || !writes.gated.isEmpty { needsFlush = true }
         if unapplied.hasChangedSession {
             for place in raft.progress.indices {
                 guard let instance = raft.progress[place].instance, links.readers.mayExist(at: instance) else {

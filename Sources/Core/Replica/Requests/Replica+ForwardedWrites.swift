@@ -77,9 +77,8 @@ extension Replica {
             proposals.proposed.append(.forwarded(token: token, place: place))
             noteAppended(propose.commands[place].count, after: offset, CommandName(encoded: propose.commands[place]))
         }
-        let mayTimeFall = mayTimeFall
         let payloads = accepted.map {
-            Command.payload(timestamp: wallClock, mayFall: mayTimeFall, commandBytes: propose.commands[$0])
+            Command.payload(timestamp: wallClock, mayFall: acceptsWrites, commandBytes: propose.commands[$0])
         }
         raft.step(.propose(payloads), now: now)
     }
@@ -88,13 +87,14 @@ extension Replica {
     private func refusals(of commands: [[UInt8]]) -> [ProposeResponse.Result?] {
         if let reason = spaceRefusal { return Array(repeating: .noSpace(reason: reason), count: commands.count) }
         if backlog >= settings.maxPendingBytes { return Array(repeating: .overloaded, count: commands.count) }
-        // Only while a member is of another release are all commands decoded.
-        let isUniform = admission.isUpgraded && self.isUniform
         let isFencing = isFencingUploads
         return commands.map { command in
             // discarded: what cannot be read is no upload. One that is turned away so is sent again in a moment
             if isFencing, (try? Command.decode(command))?.operation.isUpload == true { return .notLeader }
-            if !isUniform, let reason = upgradeRefusal(ofCommand: command) { return .unavailable(reason: reason) }
+            // discarded: what cannot be read waits too. A sender that has applied the upgrade entry first retries
+            if !acceptsWrites, (try? Command.decode(command))?.operation.requiredFormat != .v2 {
+                return upgradeObstacle(to: .oldestWritable).map { .unavailable(reason: $0) } ?? .notLeader
+            }
             return switch quotaRefusal(ofCommand: command) {
             case .full(let reason): .quotaExceeded(reason: reason)
             case .archiving: .unavailable(reason: QuotaRefusal.archivingReason)

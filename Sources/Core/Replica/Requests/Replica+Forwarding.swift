@@ -189,7 +189,7 @@ extension Replica {
         for (number, result) in zip(numbers, response.results) {
             let isCopy = writes.waiting[number].map { $0.forwardCount > 1 } ?? false
             switch result {
-            case .applied(let bytes): finishForwarded(number, bytes, from: sender.instance, now: now)
+            case .applied(let bytes): finishForwarded(number, bytes, now: now)
             // The fate of an earlier copy is not known: this refusal says nothing about that one.
             case .overloaded where isCopy, .noSpace where isCopy, .quotaExceeded where isCopy,
                 .unavailable where isCopy:
@@ -207,13 +207,10 @@ extension Replica {
         if !again.isEmpty { retry(again, after: sender, now: now) }
     }
 
-    private func finishForwarded(
-        _ number: PendingWrites.Number, _ bytes: [UInt8], from leader: InstanceID, now: Instant
-    ) {
+    private func finishForwarded(_ number: PendingWrites.Number, _ bytes: [UInt8], now: Instant) {
         do {
             let outcome: Outcome = try Outcome.decode(bytes)
             guard case .etcd(let result) = outcome, result.revision > stateMachine.etcdRevision,
-                runs(.withPings, leader),
                 let client = removeWrite(number)?.client
             else { return finishWrite(number, outcome, now: now) }
             // The leader announces the commit at once. If that is late, the API falls back on a read barrier.

@@ -27,7 +27,7 @@ extension Replica {
     }
 
     private func publishSettings(now: Instant) {
-        guard stateMachine.logContents >= .backups, let stateLimit else { return }
+        guard acceptsWrites, let stateLimit else { return }
         let wanted: MemberSettings = MemberSettings(
             instance: identity.instance,
             maxHistorySize: settings.maxHistorySize ?? min(stateLimit / 4, HistoryUpkeep.defaultLimit),

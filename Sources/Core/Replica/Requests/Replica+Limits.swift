@@ -18,8 +18,6 @@ struct Admission {
     var basis: Basis?
     /// True once this node was taken out of its cluster.
     let isRemoved: Bool
-    /// See ``Replica/isUpgraded``.
-    let isUpgraded: Bool
     /// See ``StateMachine/StateMachine/contentBytes``.
     let contentBytes: Int
     /// The smallest limit of the state that a member has published, or this node's own.
@@ -51,7 +49,7 @@ extension Replica {
             configuration: raft.configurationPosition)
         guard admission?.basis != basis else { return }
         admission = Admission(
-            basis: basis, isRemoved: Admission.isRemoved(&raft), isUpgraded: isUpgraded,
+            basis: basis, isRemoved: Admission.isRemoved(&raft),
             contentBytes: stateMachine.contentBytes,
             stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
         if discovery.standing != .member || admission.isRemoved { discover(now: now, discovery.noteLog) }

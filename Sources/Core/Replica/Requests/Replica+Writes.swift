@@ -41,6 +41,8 @@ struct PendingWrites {
     var waiting: SerialMap<Write> = SerialMap()
     /// The writes that are neither appended here nor on their way to a leader.
     var queue = FIFO<Number>()
+    /// The writes that wait for their disk format, before they join `queue`.
+    var gated: [Number] = []
     /// Large writes that were taken from `queue` and wait to be forwarded.
     var largeQueue: FIFO<Number> = FIFO()
     /// In order of arrival, so in order of deadline.
@@ -56,10 +58,10 @@ struct PendingWrites {
     var isEmpty: Bool { waiting.isEmpty }
     var hasQueued: Bool { !queue.isEmpty || !largeQueue.isEmpty }
 
-    mutating func add(_ write: Write) -> Number {
+    mutating func add(_ write: Write, isGated: Bool = false) -> Number {
         defer { nextNumber += 1 }
         waiting.set(write, forKey: nextNumber)
-        queue.append(nextNumber)
+        if isGated { gated.append(nextNumber) } else { queue.append(nextNumber) }
         deadlines.append((write.deadline, nextNumber))
         byteCount += write.byteCount
         return nextNumber
@@ -70,6 +72,14 @@ struct PendingWrites {
         byteCount -= write.byteCount
         if !joinable.isEmpty, let scope = write.key?.scope, joinable[scope] == number { joinable[scope] = nil }
         return write
+    }
+
+    /// Queues the gated writes that a state of this format accepts.
+    mutating func openGate(for format: DiskFormat) {
+        for number in exchange(&gated, with: []) {
+            guard let write = waiting[number] else { continue }
+            if write.operation.requiredFormat <= format { queue.append(number) } else { gated.append(number) }
+        }
     }
 
     /// True while the write has no outcome yet.
@@ -90,27 +100,17 @@ extension Replica {
     func startWrite(
         _ operation: Operation, key: IdempotencyKey? = nil, for client: ClientRequest.ID? = nil, now: Instant
     ) -> PendingWrites.Number? {
-        var operation = admission.isUpgraded ? operation : operation.forOldMembers
-        if let limit = settings.maxSessionSize, mayLog(format: .format8) {
-            operation = operation.limitingSessionSize(to: limit)
-        }
-        // An older leader would not refuse it.
-        if let client, let reason = upgradeRefusal(of: operation) {
-            answer(.failed(.unavailable(reason: reason)), to: client)
-            return nil
-        }
+        let operation = settings.maxSessionSize.map(operation.limitingSessionSize) ?? operation
         guard writes.waiting.count < settings.maxPendingRequests, writes.byteCount < settings.maxPendingBytes else {
             let reason = "\(writes.waiting.count) writes are waiting on this node; retry later"
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
         if client != nil, !discovery.hasData, !operation.isHousekeeping { discovery.noteData() }
-        upgradeIfAlone(before: operation, now: now)
-        // The call copies the state machine, and few keys need it.
-        let key = key.map { $0.formerFingerprints.isEmpty ? $0 : stateMachine.asRecorded($0) }
         let write = PendingWrites.Write(
             client: client, operation: operation, key: key, begun: now,
             deadline: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds))
+        guard operation.requiredFormat <= stateMachine.diskFormat else { return writes.add(write, isGated: true) }
         guard write.byteCount > settings.smallWriteBytes, let client, let key, !operation.isUpload else {
             return writes.add(write)
         }
@@ -157,6 +157,7 @@ extension Replica {
 
     /// Appends the writes that wait if this node leads, otherwise forwards them to the leader. Without a leader they wait.
     func routeWrites(now: Instant, wallClock: UInt64) {
+        if !writes.gated.isEmpty { writes.openGate(for: stateMachine.diskFormat) }
         guard writes.hasQueued else { return }
         if raft.isLeader {
             // During a transfer the next leader is known soon, and a corrupt leader hands over.
@@ -174,7 +175,6 @@ extension Replica {
     private func proposeQueued(now: Instant, wallClock: UInt64) {
         var payloads: [[UInt8]] = []
         let spaceRefusal = spaceRefusal
-        let mayTimeFall = mayTimeFall
         var held: [PendingWrites.Number] = []
         flowControl.oldestWaiting = .never
         if !writes.largeQueue.isEmpty { writes.queue.prepend(writes.largeQueue.removeAll()) }
@@ -195,7 +195,7 @@ extension Replica {
             }
             write.mayBeLogged = true
             noteAppended(write.byteCount, after: payloads.count, CommandName(command(for: write)))
-            payloads.append(command(for: write).payload(timestamp: wallClock, mayFall: mayTimeFall))
+            payloads.append(command(for: write).payload(timestamp: wallClock, mayFall: acceptsWrites))
             proposals.proposed.append(.local(number))
         }
         if writes.queue.isEmpty { writes.queue.prepend(held) } else { yieldProposing(after: held) }
@@ -233,11 +233,11 @@ extension Replica {
     /// Appends a command that only this leader may give.
     /// - Returns: the index of its entry; `nil` if it may not be logged now.
     func propose(_ operation: Operation, now: Instant, wallClock: UInt64) -> LogIndex? {
-        guard !Admission.defersProposals(&raft), !isCorrupt, refusal(of: operation, spaceRefusal) == nil else {
-            return nil
-        }
+        guard !Admission.defersProposals(&raft), !isCorrupt, operation.requiredFormat <= stateMachine.diskFormat,
+            refusal(of: operation, spaceRefusal) == nil
+        else { return nil }
         proposals.proposed.append(.leader)
-        raft.step(.propose([Command(operation).payload(timestamp: wallClock, mayFall: mayTimeFall)]), now: now)
+        raft.step(.propose([Command(operation).payload(timestamp: wallClock, mayFall: acceptsWrites)]), now: now)
         return raft.log.lastIndex
     }
 
@@ -247,7 +247,6 @@ extension Replica {
         if backlog >= settings.maxPendingBytes {
             return .failed(.overloaded(reason: "\(backlog) bytes are waiting to be committed and written; retry later"))
         }
-        if let reason = upgradeRefusal(of: operation) { return .failed(.unavailable(reason: reason)) }
         return switch quotaRefusal(of: operation) {
         case .full(let reason): .failed(.quotaExceeded(reason: reason))
         case .archiving: .failed(.overloaded(reason: QuotaRefusal.archivingReason))

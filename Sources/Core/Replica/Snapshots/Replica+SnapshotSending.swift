@@ -190,11 +190,7 @@ extension Replica {
     private func readNextChunk(at place: Int) {
         let transfer: SnapshotTransfer = snapshotTransfers[place]
         let (offset, size): (UInt64, UInt64) = (transfer.chunkEnds.last ?? transfer.offset, transfer.snapshot.size)
-        let queues: Bool = raft.configuration[transfer.member]?.instance.map { runs(.withPings, $0) } ?? false
-        guard !transfer.isReading, offset < size, transfer.chunkEnds.count < (queues ? SnapshotTransfer.window : 1)
-        else {
-            return
-        }
+        guard !transfer.isReading, offset < size, transfer.chunkEnds.count < SnapshotTransfer.window else { return }
         snapshotTransfers[place].isReading = true
         effects.append(
             .readSnapshot(

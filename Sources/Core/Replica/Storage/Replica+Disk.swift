@@ -73,7 +73,6 @@ extension Replica {
             return log.preparationFinished()
         }
         if let (sideJob, work) = storage.sideJob, id == sideJob {
-            storage.logContents = work.logContents ?? storage.logContents
             if work.restarts, !isStopping { effects.append(.restart) }
             return startNextSideJob()
         }
@@ -131,19 +130,18 @@ extension Replica {
         guard raft.isFormed else { return }
         discovery.noteFormed()
         let isNewCluster = recordedCluster != raft.clusterID
-        // Asked in every turn: what the members run is looked up only as long as it matters.
-        guard isNewCluster || recordedLogContents < formatLimit && recordedLogContents < logContents else { return }
+        guard isNewCluster || recordedFormat < stateMachine.diskFormat else { return }
         // `FORMAT` names the cluster only once the first entry of its log is durable here, or a snapshot that covers it: a named cluster
         // promises a log.
         guard raft.persistedIndex > 0, !receiver.isInstalling else { return }
         recordedCluster = raft.clusterID
-        recordedLogContents = max(recordedLogContents, logContents)
+        recordedFormat = max(recordedFormat, stateMachine.diskFormat)
         record(
             FormatFile(
                 nodeID: identity.nodeID, instance: identity.instance, clusterID: recordedCluster,
-                logContents: recordedLogContents))
+                diskFormat: recordedFormat))
         reportExceededMaxFormat()
-        guard isNewCluster else { return report(.info, "raising the disk format to \(recordedLogContents.rawValue)") }
+        guard isNewCluster else { return report(.info, "raising the disk format to \(recordedFormat.rawValue)") }
         report(
             .info,
             "belongs to cluster \(recordedCluster) of \(raft.configuration.members.map(\.name).joined(separator: ", "))"
@@ -155,13 +153,11 @@ extension Replica {
         recordedConfiguration = configuration
         reachability.keep(configuration.members.flatMap { [$0.address, address(of: $0)] })
         links.keep(configuration.members)
-        emitSideJob(SideWork(operations: PeersFile.operations(for: configuration.members), logContents: nil))
+        emitSideJob(SideWork(operations: PeersFile.operations(for: configuration.members)))
     }
 
     /// Replaces `FORMAT`.
-    func record(_ format: FormatFile) {
-        emitSideJob(SideWork(operations: format.operations(), logContents: format.logContents))
-    }
+    func record(_ format: FormatFile) { emitSideJob(SideWork(operations: format.operations())) }
 
     func emitSideJob(_ work: SideWork) {
         storage.sideQueue.append(work)

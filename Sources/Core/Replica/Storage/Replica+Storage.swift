@@ -4,8 +4,6 @@ public import Raft
 /// The replacement of a small file.
 struct SideWork {
     let operations: [DiskOperation]
-    /// The contents of the log that a new `FORMAT` permits; `nil` for another file.
-    let logContents: FormatFile.LogContents?
     /// True if the node restarts once the file is durable.
     var restarts: Bool = false
 }
@@ -43,10 +41,6 @@ struct Storage {
     /// The job that replaces a small file, and those that wait for it. One at a time: a second one could overtake a stalled one.
     var sideJob: (id: DiskJob.ID, work: SideWork)?
     var sideQueue = FIFO<SideWork>()
-    /// The contents that the log may have according to the `FORMAT` on the disk.
-    var logContents: FormatFile.LogContents
-
-    init(logContents: FormatFile.LogContents) { self.logContents = logContents }
 
     /// The next segment could not be made. Each attempt fills the space that is left, so the pauses grow, up to eight times the first.
     mutating func preparationFailed(now: Instant, pauseMilliseconds: UInt64) {

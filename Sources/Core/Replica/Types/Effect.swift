@@ -33,7 +33,7 @@ public enum Effect: Sendable {
     case requestJoin(to: String, nodeID: String, address: String, asLearner: Bool)
     /// Open a TCP connection to the address and close it again; answered by `Input.probed`.
     case probe(address: String, ProbeContext)
-    /// Ask that node for its release and its `FORMAT` (`/raft/report`); answered by `Input.releaseTold`.
+    /// Ask that node for its release (`/raft/report`); answered by `Input.releaseTold`.
     case askRelease(of: InstanceID, at: String)
     /// Answers `Input.administer`.
     case administered(AdminResponse, to: UInt64)

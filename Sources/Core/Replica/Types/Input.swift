@@ -59,7 +59,7 @@ public enum Input: Sendable {
     /// The answer to an `Effect.probe`.
     case probed(ProbeContext, ProbeResult)
     /// The answer to an `Effect.askRelease`; `nil` if there was none.
-    case releaseTold(InstanceID, ToldRelease?)
+    case releaseTold(InstanceID, String?)
     /// A connection that this instance's process held to this node's cluster port has closed.
     case connectionClosed(InstanceID)
 }
@@ -100,17 +100,14 @@ public enum SendFailure: Sendable, Equatable {
     case notSent(reason: String)
     /// It may have arrived.
     case lost(reason: String)
-    /// The peer cannot decode it, as with a message of a later release.
-    case unreadable(reason: String)
     /// The peer has rejected it, because it is still reading its directory.
     case starting(reason: String)
 
     var isStarting: Bool { if case .starting = self { true } else { false } }
-    var isUnreadable: Bool { if case .unreadable = self { true } else { false } }
 
     public var reason: String {
         switch self {
-        case .notSent(let reason), .lost(let reason), .unreadable(let reason), .starting(let reason): reason
+        case .notSent(let reason), .lost(let reason), .starting(let reason): reason
         }
     }
 }

@@ -14,8 +14,6 @@ public struct PurgeSettings: Sendable {
 
     /// A third of the deadline each passes until the next mark, its purge, and the members' reports.
     var intervalMilliseconds: UInt64 { deadlineMilliseconds / 3 }
-    /// The time after which a single node raises its disk format for automatic purges: an hour by default.
-    var firstMarkMilliseconds: UInt64 { min(deadlineMilliseconds, Self.defaultDeadlineMilliseconds) / 720 }
 
     var warning: String? {
         guard deadlineMilliseconds < 900_000 else { return nil }

@@ -70,8 +70,8 @@ public struct ReplicaSettings: Sendable {
     public var acceptsInvitations: Bool = true
     /// True if the cluster port requires TLS; only for messages.
     public var hasClusterTLS: Bool = false
-    /// `--max-format`: the node raises neither its own disk format nor the cluster's above it.
-    public var maxFormat: FormatFile.LogContents = .newest
+    /// `--max-format`: as leader, the node raises the cluster's disk format no further.
+    public var maxFormat: DiskFormat = .newest
     /// The URLs of this node for etcd's clients, if the operator has given any.
     public var clientURLs: [String] = []
     /// The interval at which a leader has all members compare their states.

@@ -36,7 +36,7 @@ public struct LeaderTime: Sendable, Equatable {
     public let milliseconds: UInt64
 
     /// True if the state takes this time even when an earlier entry has a later one: a clock that was once ahead leaves no trace when it is
-    /// right again. Nodes before ``Release/withFallingTimes`` know only times that never fall.
+    /// right again. A leader sets it from ``DiskFormat/oldestWritable`` on.
     public let mayFall: Bool
 
     init(milliseconds: UInt64, mayFall: Bool) {

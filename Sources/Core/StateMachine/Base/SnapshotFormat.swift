@@ -36,8 +36,8 @@ enum SnapshotFormat {
 
     /// The layout is always the same. With a later number, an older raftctl asks for an upgrade instead of reporting
     /// corruption.
-    static func version(for format: FormatFile.LogContents) -> UInt32 {
-        format >= .format8 ? UInt32(format.rawValue) : version
+    static func version(for format: DiskFormat) -> UInt32 {
+        format >= .v8 ? UInt32(format.rawValue) : version
     }
 
     static func checkPrologue(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) {
@@ -45,7 +45,7 @@ enum SnapshotFormat {
             throw SnapshotFailure(offset: 0, reason: "this is not a raftd snapshot")
         }
         let found = bytes.suffix(4).reversed().reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
-        guard FormatFile.LogContents.allCases.contains(where: { version(for: $0) == found }) else {
+        guard DiskFormat.allCases.contains(where: { version(for: $0) == found }) else {
             throw SnapshotFailure(
                 offset: UInt64(magic.count), reason: "unknown format version \(found): upgrade this binary")
         }

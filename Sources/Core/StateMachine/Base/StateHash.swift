@@ -49,7 +49,7 @@ struct ElementHasher {
     enum Kind: UInt64 {
         case head = 1
         case entry, put, delete, session, answer, keyed, logEntry, log, heap, mcpSession, token, tokenTable, lease,
-            logContents, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings,
+            diskFormat, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings,
             sessionState,
             statePair, purges, redactedScope, archivedBlock, archivedSpan, changeOrder, removedDisks
     }

@@ -53,27 +53,13 @@ public struct IdempotencyKey: Sendable, Equatable {
     public let scope: [UInt8]
     /// A hash of the request, to detect another request under the same key.
     public let fingerprint: UInt64
-    /// The hashes that earlier releases made of the same request, the oldest first. Not encoded.
-    public let formerFingerprints: [FormerFingerprint]
-
-    public struct FormerFingerprint: Sendable, Equatable {
-        let value: UInt64
-        /// The first release that makes another one.
-        let end: Release
-
-        public init(_ value: UInt64, before end: Release) {
-            self.value = value
-            self.end = end
-        }
-    }
 
     /// - Precondition: `scope` has 1 to 4096 bytes.
-    public init(scope: [UInt8], fingerprint: UInt64, formerFingerprints: [FormerFingerprint] = []) {
+    public init(scope: [UInt8], fingerprint: UInt64) {
         precondition(
             (1...IdempotencyKey.maximumScopeCount).contains(scope.count), "a scope of \(scope.count) bytes is no key")
         self.scope = scope
         self.fingerprint = fingerprint
-        self.formerFingerprints = formerFingerprints
     }
 }
 

@@ -40,8 +40,8 @@ public indirect enum Operation: Sendable, Equatable {
     case compareHashes
     /// A member reports the hash that it recorded at the last ``compareHashes``.
     case reportHash(HashReport)
-    /// The log may have these contents from here on: every member's `FORMAT` permits them.
-    case upgrade(to: FormatFile.LogContents)
+    /// Raises the disk format: later entries are applied by its rules.
+    case upgrade(to: DiskFormat)
 
     /// The approximate size in memory, in bytes.
     public var byteCount: Int {
@@ -129,11 +129,6 @@ extension Operation {
             .underLease(claim, ends: ends, inner.limitingSessionSize(to: limit))
         default: self
         }
-    }
-
-    /// The nearest thing to the operation, for a cluster in which some members are of an older release.
-    public var forOldMembers: Operation {
-        if case .session(let command) = self { .session(command.forOldMembers) } else { self }
     }
 }
 
@@ -228,7 +223,7 @@ extension Operation: ByteEncodable {
             }
             self = .expiring(expiry, operation)
         case 14: self = .deleteAll(prefix: try reader.readLengthPrefixedBytes(maxCount: Key.maximumCount))
-        case 15: self = .upgrade(to: try FormatFile.LogContents(reading: &reader))
+        case 15: self = .upgrade(to: try DiskFormat(reading: &reader))
         case 16: self = .contents(try ContentsCommand(reading: &reader))
         case 17: self = .etcd(try reader.readMessage())
         case 18: self = .backup(try BackupCommand(reading: &reader))

@@ -36,7 +36,7 @@ public struct ImportedState {
         var reader: ByteReader = ByteReader(item.bytes)
         try revisions.restore(from: &reader)
         state.position = LogPosition(index: UInt64(revision), term: 1)
-        state.logContents = .backups
+        state.diskFormat = .v7
     }
 
     /// The share of the history's budget that a change takes, in bytes.

@@ -102,14 +102,11 @@ extension ResourceChange {
 extension ChangeHistory {
     private static let detailFlag: UInt8 = 128
 
-    /// - Parameter withDetails: false for a snapshot that members of an older release may have to read.
-    func encodeResourceChanges(
-        from cursor: inout SnapshotCursor, into writer: inout ByteWriter, withDetails: Bool
-    ) -> Bool {
+    func encodeResourceChanges(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         cursor.write(resources, to: &writer) { event, writer in
             let change = ResourceChange(event)
             writer.append(change.position)
-            let detail = withDetails ? change.detail : nil
+            let detail = change.detail
             writer.append(change.kind.rawValue | (detail == nil ? 0 : ChangeHistory.detailFlag))
             writer.append(change.resource.kind.rawValue)
             writer.appendLengthPrefixed(change.resource.name)

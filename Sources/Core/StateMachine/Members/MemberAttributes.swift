@@ -10,12 +10,10 @@ public struct MemberAttributes: Sendable, Equatable {
     public let nodeID: String
     /// `host:port` where it takes requests of clients; `nil` when it takes none.
     public let clientAddress: String?
-    /// The version of raftd that it runs; see ``Release/provisionalText``.
+    /// The version of raftd that it runs.
     public let version: String
     /// The release of that version; `nil` if the text names none.
     let release: Release?
-    /// True if the version has a patch number: the node's `FORMAT` refuses earlier programs (``Release/provisionalText``).
-    let isFinal: Bool
     /// The most bytes that its state may have: the cluster obeys the smallest.
     public let maxStateSize: UInt64
     /// The most bytes that it takes as one value.
@@ -30,7 +28,6 @@ public struct MemberAttributes: Sendable, Equatable {
         self.clientAddress = clientAddress
         self.version = version
         release = Release(version)
-        isFinal = Release.isFinal(version)
         self.maxStateSize = maxStateSize
         self.maxValueSize = maxValueSize
     }
@@ -73,7 +70,6 @@ extension MemberAttributes: ByteEncodable {
             hasAddress ? try reader.readLengthPrefixedString(maxCount: PeerCodec.maximumAddressSize) : nil
         version = try reader.readLengthPrefixedString(maxCount: MemberAttributes.maximumVersionCount)
         release = Release(version)
-        isFinal = Release.isFinal(version)
     }
 }
 
@@ -87,18 +83,10 @@ struct MemberDirectory: Sendable {
     /// About how many bytes they take.
     var bytes: Int { attributes.reduce(0) { $0 + $1.byteCount } }
 
-    /// True if a member may run an earlier release than this one. A place without a disk runs none. A learner that has told none is joining, which
-    /// may take long: it gets the log as it is, and so must run what the others run.
+    /// True if a member has announced an earlier release, or is a voter that has announced none.
     func mayRun(_ member: Member, before release: Release) -> Bool {
         guard let instance = member.instance else { return false }
         return attributes.first { $0.instance == instance }.map { !$0.isAtLeast(release) } ?? !member.isLearner
-    }
-
-    /// True if a member's log may come to be read by a program that does not know what came with the release. As for ``mayRun(_:before:)``, a place
-    /// without a disk and a learner that is joining do not count.
-    func mayMisread(_ member: Member, _ release: Release) -> Bool {
-        guard let instance = member.instance else { return false }
-        return attributes.first { $0.instance == instance }.map { !$0.keeps(release) } ?? !member.isLearner
     }
 
     /// Keeps what a member says of itself, if it is one: it may have left meanwhile.

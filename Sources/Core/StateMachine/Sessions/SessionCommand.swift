@@ -44,30 +44,10 @@ public struct SessionCommand: Sendable, Equatable {
         }
     }
 
-    /// See ``Operation/requiredFormat``.
-    var requiredFormat: FormatFile.LogContents { sizeLimit == nil ? actionFormat : .format8 }
-
-    private var actionFormat: FormatFile.LogContents {
-        switch action {
-        case .append(let entry, _, let index, let tags):
-            index == nil && entry.meta == nil && tags.isEmpty ? .first : .tokens
-        case .fork: .tokens
-        case .copy, .trim, .delete: .first
-        case .deleteIf: .backups
-        case .write(let write): write.isExtended ? .format8 : .backups
-        case .stage, .discardStage: .format8
-        }
-    }
-
     /// The change of tags that comes with an append; `nil` when there is none.
     public var tagging: HeapCommand? {
         guard case .append(let entry, _, _, let tags) = action, !tags.isEmpty else { return nil }
         return HeapCommand(entry.outputHeap, .merge(tags.map { TagChange(key: $0.key, value: $0.value) }))
-    }
-
-    /// The command that does the most of the same and is known to every release.
-    var forOldMembers: SessionCommand {
-        if case .fork(let target, nil) = action { SessionCommand(session, .copy(to: target)) } else { self }
     }
 
     /// The approximate size in memory, in bytes.
@@ -125,7 +105,7 @@ extension SessionCommand: ByteEncodable {
         if let sizeLimit { writer.append(kind: 12, sizeLimit) }
         switch action {
         case .append(let entry, let expected, let index, let tags):
-            let hasMore = actionFormat != .first
+            let hasMore = index != nil || entry.meta != nil || !tags.isEmpty
             writer.append(hasMore ? 5 : 1 as UInt8)
             if hasMore {
                 index.encode(into: &writer)

@@ -23,10 +23,10 @@ extension SessionLogs {
         static let blockReference: UInt8 = 9
     }
 
-    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, format: FormatFile.LogContents)
+    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, format: DiskFormat)
         -> Bool
     {
-        let sharing: Bool = format >= .format8
+        let sharing: Bool = format >= .v8
         var isOver = true
         var next = SnapshotCursor()
         swap(&next.numbers, &cursor.numbers)
@@ -46,7 +46,7 @@ extension SessionLogs {
                 writer.appendVarint(log.next)
                 if hasHeader { writer.append(flag: log.origin != nil) }
                 log.origin?.encode(into: &writer)
-                if hasHeader { log.header.encode(into: &writer, withLead: format >= .format9) }
+                if hasHeader { log.header.encode(into: &writer, withLead: format >= .v9) }
             }
             next.innerPlace =
                 encodeSpans(of: log, from: start ?? log.first, into: &writer, &next.written)

@@ -67,7 +67,7 @@ public struct SnapshotEncoder: Sendable {
     private var prologue: [UInt8] {
         var writer = ByteWriter(reserving: SnapshotFormat.prologueSize)
         writer.append(bytes: SnapshotFormat.magic)
-        writer.append(SnapshotFormat.version(for: state.logContents))
+        writer.append(SnapshotFormat.version(for: state.diskFormat))
         return writer.bytes
     }
 

@@ -66,7 +66,7 @@ struct StateLoader: Sendable {
         case .purges: state.purges = try PurgeState(reading: &reader, end: end)
         case .changeOrder: state.changeOrder.advance(to: try reader.readUInt64())
         case .removedDisks: try state.removedDisks.restore(from: &reader)
-        case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
+        case .diskFormat: state.diskFormat = try DiskFormat(reading: &reader)
         }
     }
 

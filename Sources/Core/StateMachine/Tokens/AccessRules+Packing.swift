@@ -3,20 +3,16 @@ import Bytes
 // Rules with more than 64 scopes, within disk format 9.
 //
 // The scopes are encoded as usual, and those bytes are cut into pieces. Each piece is stored as a read scope: the exact
-// name of a lease, which is the byte 255 and the piece. No lease has such a name, so a release before 0.11 keeps the
-// token intact and computes the same state, but lets it access nothing.
+// name of a lease, which is the byte 255 and the piece. No lease has such a name.
 extension AccessRules {
     private static let marker: UInt8 = 255
     private static let pieceBytes = Scope.maximumNameCount - 1
 
     public var scopeCount: Int { read.count + write.count }
 
-    /// True if only nodes of ``Release/withPackedRules`` honor the scopes.
-    public var needsPacking: Bool { scopeCount > Self.maximumStoredScopes }
-
     /// The rules as they are stored; `nil` if their names are too long together.
     public var packed: AccessRules? {
-        guard needsPacking else { return self }
+        guard scopeCount > Self.maximumStoredScopes else { return self }
         var writer = ByteWriter()
         writer.append(scopes: read)
         writer.append(scopes: write)

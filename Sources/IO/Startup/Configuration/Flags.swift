@@ -290,7 +290,7 @@ struct StorageFlags: ParsableArguments {
 
     @Option(
         help:
-            "Hold the disk format at this version, so that an upgrade can be rolled back: 8 for release 0.6. (default: the newest that all members support)",
+            "Hold the disk format at this version, so that an upgrade can be rolled back. Set it on every node; the lowest is 9. (default: the newest that all members support)",
         value: "n")
     var maxFormat: String?
 }

@@ -90,16 +90,12 @@ extension Options {
         return setting.text
     }
 
-    private static func maxFormat(_ settings: Settings) throws(StartFailure) -> FormatFile.LogContents {
+    private static func maxFormat(_ settings: Settings) throws(StartFailure) -> DiskFormat {
         guard let setting = settings[.maxFormat] else { return .newest }
-        let number: UInt64? = Decimal.number(setting.text)
-        if let format = FormatFile.LogContents.holdable.first(where: { $0.rawValue == number }) { return format }
-        let choices: [String] = FormatFile.LogContents.holdable.map {
-            "\($0.rawValue) (release \($0.firstRelease.provisionalText))"
-        }
+        // Whether a lower one is an error depends on the directory.
+        if let format = Decimal.number(setting.text).flatMap(DiskFormat.init) { return format }
         throw setting.refusal(
-            "is not a disk format that raftd \(Version.current) can hold: give one of \(choices.joined(separator: ", "))"
-        )
+            "is not a disk format that raftd \(Version.current) can hold: give \(DiskFormat.oldestWritable.rawValue)")
     }
 
     private static func healingSettings(_ settings: Settings) throws(StartFailure) -> HealingSettings {

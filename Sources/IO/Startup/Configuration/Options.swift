@@ -42,7 +42,7 @@ public struct Options: Sendable, Equatable {
     /// Nil for the default, which follows from the limit of the state.
     let maxHistorySize: UInt64?
     /// `--max-format`; the newest format by default.
-    public let maxFormat: FormatFile.LogContents
+    public let maxFormat: DiskFormat
     /// `--max-txn-ops`
     public let maxTxnOperations: Int
     /// `--advertise-client-urls`; empty to advertise the listening address.
@@ -79,9 +79,6 @@ public struct Options: Sendable, Equatable {
 
     /// The name of the node's directory in the ``DataRoot``.
     var directoryName: String { NodeDirectory.name(memberID: cluster.map { _ in nodeID }) }
-
-    /// The format of a new data directory. A joining node leaves the last step to its cluster, which may hold the format.
-    var initialFormat: FormatFile.LogContents { cluster?.join == nil ? maxFormat : min(maxFormat, .previous) }
 
     /// The log's settings.
     public var logSettings: SegmentedLog.Settings { SegmentedLog.Settings(segmentSize: segmentSize) }

@@ -45,7 +45,7 @@ public final class DataDirectory {
             return try (folder.tighten(), folder.placeWarnings())
         }
         isTemporary = !place.isEmpty
-        format = try FormatFileStore(directory: path).format(nodeID: options.nodeID, initial: options.initialFormat)
+        format = try FormatFileStore(directory: path).format(nodeID: options.nodeID)
         try DiskFailure.atStart { [path] () throws(DiskFailure) in try PendingRestore.finish(in: path) }
         let link: String? = options.dataRoot.link(options.directoryName, to: path)
         warnings = folder.ownerWarnings + modes + place + neighbours + [link].compactMap(\.self)
@@ -55,6 +55,7 @@ public final class DataDirectory {
     /// - Returns: warnings.
     static func check(_ path: String, _ options: Options) throws(StartFailure) -> [String] {
         try checkRecovery(of: path)
+        try FormatFileStore(directory: path).checkHold(at: options.maxFormat, nodeID: options.nodeID)
         guard access("\(path)/\(CopyFile.path)", F_OK) != 0 else {
             throw StartFailure(
                 "\(path) is a copy of the directory of a member that was running elsewhere, and its votes could lose acknowledged writes: remove it. To add a node, start it with its own --node-id and --join"

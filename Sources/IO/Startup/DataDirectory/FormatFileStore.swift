@@ -1,3 +1,4 @@
+import Glibc
 import Raft
 import Storage
 
@@ -5,14 +6,14 @@ import Storage
 struct FormatFileStore {
     let directory: String
 
-    /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id and the format `initial`.
+    /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id.
     /// It completes an accepted invitation.
     /// - Throws: exit 65 if it is damaged, or missing beside data; exit 1 if it is unreadable, of a newer version or another node's.
-    func format(nodeID: String, initial: FormatFile.LogContents) throws(StartFailure) -> FormatFile {
+    func format(nodeID: String) throws(StartFailure) -> FormatFile {
         let leftovers = try reading { image throws(DiskReadFailure) in try ReplacedFile.repairs(in: image) }
         if let format = try existing(nodeID: nodeID) {
             let reset = try reading { image throws(DiskReadFailure) in
-                try format.discardingLog(in: image, instance: .random(), initial: initial)
+                try format.discardingLog(in: image, instance: .random())
             }
             try perform(leftovers + (reset?.operations ?? []))
             return reset?.format ?? format
@@ -23,10 +24,22 @@ struct FormatFileStore {
                 "\(directory) has no \(FormatFile.path), but contains \(data.joined(separator: ", ")): restore the file, or choose an empty directory",
                 status: .corruption)
         }
-        let format = FormatFile(
-            nodeID: nodeID, instance: .random(), clusterID: .none, logContents: initial)
+        let format = FormatFile(nodeID: nodeID, instance: .random(), clusterID: .none)
         try perform(leftovers + format.operations())
         return format
+    }
+
+    /// Rejects a `--max-format` that asks for a way back which starting would close.
+    func checkHold(at limit: DiskFormat, nodeID: String) throws(StartFailure) {
+        guard limit < .oldestWritable else { return }
+        let hasFile = access("\(directory)/\(FormatFile.path)", F_OK) == 0
+        if hasFile, try existing(nodeID: nodeID)?.diskFormat ?? .v2 >= .oldestWritable { return }
+        let oldest = DiskFormat.oldestWritable.rawValue
+        throw StartFailure(
+            """
+            --max-format (RAFTD_MAX_FORMAT) is \(limit.rawValue), but this release writes only disk format \(oldest) and \
+            later. Take a backup with the installed release, and then remove the setting or set it to \(oldest)
+            """, status: .usage)
     }
 
     /// Reads `FORMAT`; nil if there is none.

@@ -46,7 +46,6 @@ extension ReplicaClient {
     public var sharedState: SharedState { SharedState(stateMachine) }
     public var lastApplied: LogIndex { sharedState.value.position.index }
     public var etcdRevision: Int64 { sharedState.value.etcdRevision }
-    public var logContents: FormatFile.LogContents { sharedState.value.logContents }
     public var tokenRevision: UInt64 { sharedState.value.tokenRevision }
 
     /// Checks a request against its caller's rules, and audits administration and rejections.

@@ -35,9 +35,7 @@ extension APIRequest {
                 "invalid_idempotency_key",
                 "Idempotency-Key and path have more than \(IdempotencyKey.maximumScopeCount) bytes together")
         }
-        return IdempotencyKey(
-            scope: scope, fingerprint: fingerprint(parameters.parameters, APIRequest.conditions, withBody: withBody),
-            formerFingerprints: formerFingerprints)
+        return IdempotencyKey(scope: scope, fingerprint: fingerprint(withBody: withBody))
     }
 
     /// The key without its quotes; `nil` if it is invalid.
@@ -51,35 +49,18 @@ extension APIRequest {
 
     /// The headers that belong to the request. A lease does not: the next holder repeats what the last one has begun.
     private static let conditions = ["if-match", "if-none-match"]
-    private static let leases = ["if-lease", "end-lease"]
-
-    /// Release 0.1 left out the query of its one write that has any, and 0.3 took the lease for a part of the request.
-    private var formerFingerprints: [IdempotencyKey.FormerFingerprint] {
-        let hasLease = APIRequest.leases.contains { http.headers.contains($0) }
-        return
-            (parameters.first("before") == nil
-            ? [] : [.init(fingerprint([], APIRequest.conditions), before: .withTokens)])
-            + (hasLease
-                ? [
-                    .init(
-                        fingerprint(parameters.parameters, APIRequest.conditions + APIRequest.leases),
-                        before: .withUpgrades)
-                ]
-                : [])
-    }
 
     /// A hash of the body, the query and the conditions. It detects a different request with the same key.
-    private func fingerprint(_ query: [QueryParameters.Parameter], _ headers: [String], withBody: Bool = true) -> UInt64
-    {
+    private func fingerprint(withBody: Bool) -> UInt64 {
         var hash = FNV1a()
         hash.add(withBody ? http.body : [])
         // A name may stand in the query or in the path, which belongs to the key's scope.
-        for parameter in query
+        for parameter in parameters.parameters
         where !parameter.name.elementsEqual("name".utf8) && parameter.name.first != UInt8(ascii: "_") {
             hash.add(parameter.name)
             hash.add(parameter.value)
         }
-        for header in headers {
+        for header in Self.conditions {
             for line in http.headers.all(header) {
                 hash.add(header.utf8)
                 hash.add(line.utf8)

@@ -39,7 +39,7 @@ struct EtcdEvents {
             }
             next += 1
         }
-        guard state.logContents >= .backups else { return false }
+        guard state.diskFormat >= .v7 else { return false }
         guard keyspace.oldestStart == status.floor else {
             throw Violation("compaction to \(keyspace.oldestStart) has kept the history from \(status.floor)")
         }

@@ -28,7 +28,7 @@ struct Model {
     /// The outcomes of commands of conversations, by the scope of their idempotency key. Looked up, never iterated.
     private(set) var outcomes: [[UInt8]: Outcome] = [:]
     /// The last format that an upgrade entry has enabled.
-    private(set) var format: FormatFile.LogContents = .first
+    private(set) var format: DiskFormat = .v2
     /// The time of the last command, in Unix milliseconds.
     private var timestamp: UInt64 = 0
 

@@ -19,7 +19,7 @@ public final class SimulatedNode {
     /// `--leader-priority`
     public var leaderPriority: UInt32 = 0
     /// `--max-format`
-    public var maxFormat: FormatFile.LogContents = .newest
+    public var maxFormat: DiskFormat = .newest
     /// True if `--advertise-addr` gives the address.
     public var isAddressExplicit = false
     /// The `--join` of the node: its way to the cluster instead of `--peers`, or beside it where `peers` are given.

@@ -71,9 +71,6 @@ extension Simulation {
         let node = nodes[recipient]
         guard node.loadingEnd == nil else { return fail(exchange, .starting(reason: "this node is starting")) }
         guard node.isRunning else { return fail(exchange, .notSent(reason: "connection refused")) }
-        if let needed = request.body.firstRelease, let release = Release(node.version), release < needed {
-            return fail(exchange, .unreadable(reason: "responded with status 400"))
-        }
         let token = network.token(for: exchange, at: recipient)
         if case .chunks(.hold(let hold)) = request.body { node.observedChunks.asked[token] = hold }
         deliver(.peerRequest(request, token: token), to: recipient, boot: node.boot)
@@ -122,11 +119,10 @@ extension Simulation {
     func askRelease(of instance: InstanceID, at address: String, from node: SimulatedNode) {
         let asker = (node: node.place, boot: node.boot)
         let target = machine(at: address)
-        guard let target, let replica = target.replica, !network.isCut(from: node.place, to: target.place) else {
+        guard let target, target.replica != nil, !network.isCut(from: node.place, to: target.place) else {
             return deliver(.releaseTold(instance, nil), to: asker)
         }
-        let told = ToldRelease(version: target.version, logContents: replica.status(now: now).logContents)
-        deliver(.releaseTold(instance, told), to: asker)
+        deliver(.releaseTold(instance, target.version), to: asker)
     }
 
     /// Dials the address: a machine whose process does not run refuses, one that cannot be reached is silent.
@@ -142,17 +138,5 @@ extension Simulation {
                 if !target.isRunning { simulation.counters.add(.leaderPortRefused) }
                 simulation.deliver(.probed(context, target.isRunning ? .connected : .refused), to: asker)
             }, at: someTime)
-    }
-}
-
-extension PeerRequest.Body {
-    /// The first release that reads it, for the messages that tests send to older ones.
-    fileprivate var firstRelease: Release? {
-        switch self {
-        case .joinCheck(.data), .withdraw, .administer(.leave(_, _?, _)): Release(0, 11)
-        case .joinCheck(.affiliation): Release(0, 10)
-        case .joinCheck: Release(0, 9)
-        default: nil
-        }
     }
 }

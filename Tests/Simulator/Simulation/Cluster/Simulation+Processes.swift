@@ -67,7 +67,7 @@ extension Simulation {
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
             inviter: format.invitation?.address,
-            logContents: format.logContents, maxFormat: node.maxFormat, image: node.disk, settings: settings.replica.log
+            diskFormat: format.diskFormat, image: node.disk, settings: settings.replica.log
         )
     }
 
@@ -90,9 +90,7 @@ extension Simulation {
             start, settings: settings, boot: node.boot, seed: random.next(), now: node.clock.local(now))
         if self.settings.hasShortTurns { replica.budget = ShortTurns() }
         node.instance = start.identity.instance
-        if self.settings.publishesAttributes {
-            replica.announce(clientAddress: "\(node.nodeID):8000", version: node.version, maxValueSize: 1 << 20)
-        }
+        replica.announce(clientAddress: "\(node.nodeID):8000", version: node.version, maxValueSize: 1 << 20)
         if node.forgottenLog != nil { node.promises.forget(after: replica.raft.log.lastPosition) }
         if let broken = node.promises.broken(by: replica.raft) {
             throw Violation("\(node.nodeID) forgot: \(broken)\(lostWrites(replica.raft))")
@@ -114,7 +112,7 @@ extension Simulation {
             node.disk.perform(try ReplacedFile.repairs(in: node.disk))
             if let size = try node.disk.size(of: FormatFile.path) {
                 let format = try FormatFile.decode(try node.disk.read(FormatFile.path, offset: 0, count: Int(size)))
-                let reset = try format.discardingLog(in: node.disk, instance: random.nextID(), initial: node.maxFormat)
+                let reset = try format.discardingLog(in: node.disk, instance: random.nextID())
                 guard let reset else { return format }
                 forgetInstance(of: node)
                 node.disk.perform(reset.operations)
@@ -123,9 +121,7 @@ extension Simulation {
         } catch {
             throw Violation("\(node.nodeID) cannot read its FORMAT after a crash: \(error)")
         }
-        let format = FormatFile(
-            nodeID: node.nodeID, instance: random.nextID(), clusterID: .none,
-            logContents: node.joinSettings == nil ? node.maxFormat : min(node.maxFormat, .previous))
+        let format = FormatFile(nodeID: node.nodeID, instance: random.nextID(), clusterID: .none)
         // The machine was set up in peace: a disk that ignores syncs loses what the running node writes.
         node.disk.ignoresSync = false
         node.disk.perform(format.operations())

@@ -214,8 +214,6 @@ public struct SimulationSettings: Sendable {
     public var founders: Int?
     /// True if nodes may form clusters of their own. That turns off the checks that assume a single log.
     public var hasSeveralClusters: Bool = false
-    /// True if nodes announce where their clients find them.
-    public var publishesAttributes = false
     /// The directories that every node finds when a purge looks for leftovers.
     public var leftovers: [String] = []
     /// True if machines that start again together have other addresses then, and lost disks are replaced.

@@ -21,7 +21,7 @@ final class ClusterRecorder {
         node = simulation.nodes[place]
         node.disk.recording = []
         let newcomer = FormatFile(
-            nodeID: node.nodeID, instance: InstanceID(high: 1, low: 2), clusterID: .none, logContents: .newest)
+            nodeID: node.nodeID, instance: InstanceID(high: 1, low: 2), clusterID: .none, diskFormat: .newest)
         trace = DiskTrace(settings: settings.replica.log, newcomer: newcomer)
     }
 

@@ -114,14 +114,13 @@ extension Workload {
 
     private static func contents() throws -> DiskTrace {
         var settings = world(nodes: 3)
-        settings.publishesAttributes = true
         (settings.replica.contents.sweepMilliseconds, settings.replica.contents.scrubPauseMilliseconds) = (300, 50)
         settings.replica.contents.inlineBytes = 64
         let recorder = ClusterRecorder(settings, seed: 5, watching: 2)
         let (simulation, node) = (recorder.simulation, recorder.simulation.nodes[2])
         try recorder.start([0, 1, 2])
         try recorder.run("the cluster") {
-            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .upgrades) == true }
+            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v6) == true }
         }
         try recorder.store([10], at: 2)
         try recorder.store([20, 600, 100], at: 0)
@@ -142,7 +141,6 @@ extension Workload {
 
     private static func purge() throws -> DiskTrace {
         var settings = world(nodes: 1)
-        settings.publishesAttributes = true
         settings.replica.purge.delayMilliseconds = 500
         settings.replica.contents.urgentSweepMilliseconds = 100
         let recorder = ClusterRecorder(settings, seed: 6, watching: 0)
@@ -162,7 +160,6 @@ extension Workload {
 
     private static func archive() throws -> DiskTrace {
         var settings = world(nodes: 3)
-        settings.publishesAttributes = true
         settings.replica.purge.delayMilliseconds = 500
         settings.replica.contents.urgentSweepMilliseconds = 100
         settings.replica.archive.idleMilliseconds = 100
@@ -170,7 +167,7 @@ extension Workload {
         let recorder = ClusterRecorder(settings, seed: 5, watching: 2)
         let (simulation, name) = (recorder.simulation, Array("s".utf8))
         try recorder.start([0, 1, 2])
-        try recorder.run("the cluster") { simulation.model.format >= .format8 }
+        try recorder.run("the cluster") { simulation.model.format >= .v8 }
         guard simulation.leader?.place != 2 else { throw Violation("the watched node leads, so it promises no packs") }
         for size in [700, 300, 100] {
             let step = SessionEntry(
@@ -189,7 +186,6 @@ extension Workload {
     private static func healing() throws -> DiskTrace {
         var settings: SimulationSettings = world(nodes: 4)
         settings.founders = 3
-        settings.publishesAttributes = true
         settings.replica.healing.replacementMilliseconds = 1_000
         let recorder: ClusterRecorder = ClusterRecorder(settings, seed: 8, watching: 3)
         let simulation: Simulation = recorder.simulation

@@ -33,7 +33,7 @@ public struct DirectoryStart {
                     identity: Identity(nodeID: format.nodeID, instance: format.instance), address: "n1:7000",
                     isAddressExplicit: false, peers: []),
                 cluster: format.clusterID, formerCluster: format.formerClusterID,
-                logContents: format.logContents, image: disk, settings: settings)
+                diskFormat: format.diskFormat, image: disk, settings: settings)
             try DirectoryStart.perform(start.repairs, on: &disk)
         } catch let refusal as Refusal {
             throw refusal

@@ -44,7 +44,7 @@ struct ScriptedNode {
 
     init(settings: SegmentedLog.Settings) throws(DirectoryStart.Refusal) {
         format = FormatFile(
-            nodeID: "n1", instance: InstanceID(high: 1, low: 2), clusterID: .none, logContents: .newest)
+            nodeID: "n1", instance: InstanceID(high: 1, low: 2), clusterID: .none, diskFormat: .newest)
         trace = DiskTrace(settings: settings, newcomer: format)
         log = SegmentedLog(clusterID: .none, settings: settings)
         let newcomer = format
@@ -142,7 +142,7 @@ struct ScriptedNode {
         let (old, new) = (
             format,
             FormatFile(
-                nodeID: format.nodeID, instance: format.instance, clusterID: ScriptedEntry.cluster, logContents: .newest
+                nodeID: format.nodeID, instance: format.instance, clusterID: ScriptedEntry.cluster, diskFormat: .newest
             )
         )
         format = new

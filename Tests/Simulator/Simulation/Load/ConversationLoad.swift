@@ -48,7 +48,7 @@ final class ConversationLoad {
         simulation.after(milliseconds: UInt64.random(in: 10...300, using: &random)) { [weak self] simulation in
             // Conversations need disk format 7, and so do the revisions of their steps.
             guard let self, isRunning else { return }
-            guard simulation.model.format >= .backups else { return sendLater(nil) }
+            guard simulation.model.format >= .v7 else { return sendLater(nil) }
             let (operation, key): (Operation, IdempotencyKey) =
                 retry ?? (nextOperation(), IdempotencyKey(scope: ConversationModel.prefix + label(), fingerprint: 1))
             let node: Int = Int.random(in: simulation.nodes.indices, using: &random)
@@ -89,7 +89,7 @@ final class ConversationLoad {
         let name: [UInt8] = someName()
         let action: SessionCommand.Action
         switch Int.random(in: 0..<100, using: &random) {
-        case ..<20 where simulation.model.format >= .format8: action = someStaging(name)
+        case ..<20 where simulation.model.format >= .v8: action = someStaging(name)
         case ..<72: action = .write(someWrite(name))
         case ..<80:
             let step: SessionEntry = SessionEntry(inputHeap: nil, outputHeap: label(), outputFS: nil, code: [])
@@ -130,7 +130,7 @@ final class ConversationLoad {
         }
         if random.chance(30) { write.ttl = random.chance(20) ? 0 : UInt64.random(in: Self.ttls, using: &random) }
         if random.chance(30) { write.keys = [random.chance(80) ? .put(key: name, value: label()) : .delete(key: name)] }
-        if simulation.model.format >= .format8, random.chance(2) { write.closure = SessionClosure(reason: label()) }
+        if simulation.model.format >= .v8, random.chance(2) { write.closure = SessionClosure(reason: label()) }
         return write
     }
 

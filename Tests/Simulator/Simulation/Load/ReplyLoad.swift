@@ -42,7 +42,7 @@ final class ReplyLoad {
     }
 
     private func acquire() {
-        guard simulation.model.format >= .format8 else { return later { $0.acquire() } }
+        guard simulation.model.format >= .v8 else { return later { $0.acquire() } }
         let name = random.pick(ReplyModel.names)
         guard random.chance(80) else { return ask(.write(interference(with: name))) { load, _ in load.acquire() } }
         // Two names, so that a second writer can try a log whose lease is held.
