@@ -11,13 +11,14 @@ const POINTER_TTL = 86400;
 export const pointerTtl = (needed, replyTtl) => needed === null ? null : Math.max(needed, replyTtl, POINTER_TTL);
 
 /**
- * The changes that remove the pointer. Release 0.7 recognizes an empty log only without state.
+ * The changes that remove the pointer. Listings recognize an empty log by its state's names.
  * @param {boolean} hasEntries @param {Record<string, any>} state @param {number} replyTtl
- * @returns {import("./entries.js").Changes}
+ * @param {boolean} keepsDecisions @returns {import("./entries.js").Changes}
  */
-export function settling(hasEntries, state, replyTtl) {
+export function settling(hasEntries, state, replyTtl, keepsDecisions) {
   if (hasEntries) return { unset: ["reply", "next"], ttl: state.pending_ttl ?? null };
-  return { unset: ["reply", "next", "pending_ttl", "delivery", "decisions"], ttl: pointerTtl(0, replyTtl) };
+  const unset = ["reply", "next", "pending_ttl", "delivery", ...keepsDecisions ? [] : ["decisions"]];
+  return { unset, ttl: pointerTtl(0, replyTtl) };
 }
 
 /** @param {string} reply @param {unknown} message @param {boolean} isEncrypted */

@@ -4,7 +4,7 @@ import { Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable } f
 import { checkIsPlain } from "./pending.js";
 import { KEEPALIVE } from "./reply-formats.js";
 import { OVERDUE } from "./reply-log.js";
-import { isUnattended, outcomeOf, timeoutOf } from "./reply-outcomes.js";
+import { isRetrying, isUnattended, outcomeOf, timeoutOf } from "./reply-outcomes.js";
 import { Deadline, forwardAbort, sleep } from "./time.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
@@ -12,6 +12,8 @@ import { Deadline, forwardAbort, sleep } from "./time.js";
 
 const RESET = Symbol("reset");
 const KEEPALIVE_SECONDS = 5;
+/** After this long without a piece, a reader checks whether the job has failed. The pauses then double. */
+const FIRST_PAUSE_SECONDS = 1;
 const SHORTEST_PAUSE_SECONDS = 0.1;
 /** @type {Outcome} The end for a reader that may not close the log. */
 const ABANDONED = { status: "failed", reason: OVERDUE };
@@ -26,6 +28,12 @@ export class ReplyEvents {
   #pause = KEEPALIVE_SECONDS;
   /** The last revision at which the log had no job, and when it was first seen so. */
   #unattended = { revision: /** @type {unknown} */ (null), since: 0 };
+  #quietSince = performance.now();
+  #isRetrying = false;
+  /** @type {boolean | undefined} What this response has last reported. */
+  #wasRetrying;
+  /** @type {number | undefined} Once an attempt has failed: the entries from here on are newer than the last review. */
+  #retryIndex;
 
   /** @param {import("./reply-log.js").ReplyLog} reply @param {string | null} after @param {AbortSignal} [signal] */
   constructor(reply, after, signal) {
@@ -48,20 +56,24 @@ export class ReplyEvents {
       for (let next = entries.next(); outcome.status !== "gone" && outcome !== ABANDONED;) {
         // The read goes on while this generator is suspended, and is aborted at its end.
         next.catch(() => {});
-        const step = await within(next, Math.max(SHORTEST_PAUSE_SECONDS, Math.min(this.#pause, deadline.left)));
+        const notice = this.#notice(format, outcome);
+        if (notice) yield notice;
+        const quiet = Math.max(FIRST_PAUSE_SECONDS, (performance.now() - this.#quietSince) / 1000);
+        const step = await within(next, Math.max(SHORTEST_PAUSE_SECONDS, Math.min(this.#pause, quiet, deadline.left)));
         if (reading.signal.aborted) throw reading.signal.reason;
         if (step?.done) {
           outcome = await this.#review();
           break;
         }
         if (step?.value === RESET) entries = this.#follow(reading.signal);
+        if (step) this.#note(step.value === RESET ? null : step.value);
         if (step) (next = entries.next()).catch(() => {});
         const text = !step ? KEEPALIVE : step.value === RESET ? format.reset() : format.entry(step.value);
         if (text) yield text;
         if (text && deadline.left === 0 && outcome.status === "open") break;
         if (!step) outcome = await this.#review();
       }
-      const end = format.end(outcome);
+      const end = this.#notice(format, outcome) + format.end(outcome);
       if (end) yield end;
     } catch (error) {
       // A server or proxy may end the response normally after an exception.
@@ -72,6 +84,24 @@ export class ReplyEvents {
       unsubscribe();
       reading.abort();
     }
+  }
+
+  /** @param {import("./follower.js").StreamEntry | null} entry Null for a reset. */
+  #note(entry) {
+    this.#quietSince = performance.now();
+    if (!entry) this.#retryIndex &&= 0;
+    else if (entry.index >= (this.#retryIndex ?? 0)) this.#isRetrying = false;
+  }
+
+  /**
+   * The first one may be false, since a page that reconnects still has the last value.
+   * @param {Format} format @param {Outcome} outcome
+   */
+  #notice(format, outcome) {
+    const value = this.#isRetrying && outcome.status === "open";
+    if (this.#retryIndex === undefined || value === this.#wasRetrying) return "";
+    this.#wasRetrying = value;
+    return format.retrying(value);
   }
 
   /**
@@ -95,6 +125,8 @@ export class ReplyEvents {
     const info = await this.#reply.log.info();
     checkIsPlain(this.#reply.log.name, info?.state);
     if (info) this.#pause = Math.min(KEEPALIVE_SECONDS, timeoutOf(info));
+    if (info?.state?.retrying && !info.closed) this.#retryIndex = info.nextIndex;
+    this.#isRetrying = isRetrying(info);
     if (info && this.#unattended.revision !== info.revision) this.#unattended.since = performance.now();
     this.#unattended.revision = info && isUnattended(info) ? info.revision : null;
     try {

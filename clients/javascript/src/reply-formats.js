@@ -31,6 +31,11 @@ export class EventSourceFormat {
     return "id: -1\nevent: reset\ndata: null\n\n";
   }
 
+  /** @param {boolean} isRetrying */
+  retrying(isRetrying) {
+    return `event: retrying\ndata: ${isRetrying}\n\n`;
+  }
+
   /**
    * Without the event `end`, the browser reconnects.
    * @param {Outcome} outcome
@@ -77,6 +82,11 @@ export class AISDKFormat {
     this.#calls.clear();
     this.#unfinished.clear();
     return chunk("reset-step");
+  }
+
+  /** @param {boolean} retrying */
+  retrying(retrying) {
+    return chunk("message-metadata", { messageMetadata: { retrying } });
   }
 
   /**

@@ -29,7 +29,7 @@ import { segment } from "./wire.js";
 export const ATTACHED = "/@raftd/";
 export const OVERDUE = "no job has worked on it";
 /** The least TTL of an open reply's log if it has a job, which may wait behind a backlog. */
-const QUEUED_TTL = 86400;
+export const QUEUED_TTL = 86400;
 
 export class ReplyLog {
   #transport;
@@ -162,12 +162,12 @@ export class ReplyLog {
    * @param {import("./reply.js").Question} question @param {Transcript} chat @param {boolean} needsTtl
    * @param {number} replyTtl @returns {Promise<import("./reply.js").Question>}
    */
-  async #withPendingTtl({ keys, ttl }, chat, needsTtl, replyTtl) {
+  async #withPendingTtl({ keys, ttl, truncate }, chat, needsTtl, replyTtl) {
     const hasEntries = chat.entries.length > 0;
     if (!hasEntries && !needsTtl) return { keys, ttl: pointerTtl(0, replyTtl) };
     if (ttl === undefined) ttl = this.#adapterTtl ?? chat.state.pending_ttl ?? await this.#conversationTtl();
     const seconds = ttl === null ? null : Number(ttl);
-    return { keys, set: { pending_ttl: seconds }, ttl: pointerTtl(hasEntries ? seconds : 0, replyTtl) };
+    return { keys, truncate, set: { pending_ttl: seconds }, ttl: pointerTtl(hasEntries ? seconds : 0, replyTtl) };
   }
 
   async #conversationTtl() {
@@ -220,7 +220,7 @@ export class ReplyLog {
     if (!info || !isUnattended(info)) return await this.settle(info);
     // On the cluster's clock, and up to 30 s too low.
     const idle = (info.ttl ?? 0) - (info.expiresIn ?? 0);
-    const isOverdue = Math.max(waited, idle) >= timeoutOf(info) && !await this.#hasQueuedJob(info);
+    const isOverdue = Math.max(waited, idle) >= timeoutOf(info) && !await this.hasQueuedJob(info);
     const predecessor = isOverdue && await this.predecessor();
     if (isOverdue && !predecessor) return await this.end("failed", OVERDUE, info.revision);
     // The timeout of a waiting reply begins with its turn. A token that can only read leaves the writes to others.
@@ -241,20 +241,22 @@ export class ReplyLog {
    * Whether its job is waiting, delayed or running. A token that cannot tell leaves the decision to others.
    * @param {SessionInfo} info
    */
-  async #hasQueuedJob(info) {
+  async hasQueuedJob(info) {
     const job = info.state?.job;
     if (!job) return false;
     const { jobs, failed } = new Layout(job.queue);
-    const find = (/** @type {string} */ name) => {
-      const request = { subject: `get ${name}`, path: `/v1/kv/${segment(name)}` };
-      return this.#transport.find({ ...request, expects: "bytes", about: { kind: "key", name } });
-    };
     try {
-      return Boolean(await find(jobs + job.id)) && !await find(failed + job.id);
+      return Boolean(await this.findKey(jobs + job.id)) && !await this.findKey(failed + job.id);
     } catch (error) {
       if (error instanceof Forbidden) return true;
       throw error;
     }
+  }
+
+  /** @param {string} name */
+  findKey(name) {
+    const request = { subject: `get ${name}`, path: `/v1/kv/${segment(name)}` };
+    return this.#transport.find({ ...request, expects: "bytes", about: { kind: "key", name } });
   }
 
   /**
@@ -345,9 +347,10 @@ export class ReplyLog {
     const ifRevision = chat.revision;
     if (this.storesMessage) return await this.chat._writeEncoded(messages, { unset: ["reply"], ifRevision });
     const waiting = waitingOf(chat.state);
+    const mayReopen = outcomeOf(info).status === "failed" && Boolean(info?.state?.job);
     const changes = waiting && await this.#sibling(waiting).#restartTimeout()
       ? { set: { reply: waiting }, unset: ["next", "decisions"] }
-      : settling(chat.entries.length + messages.length > 0, chat.state, info?.ttl ?? 0);
+      : settling(chat.entries.length + messages.length > 0, chat.state, info?.ttl ?? 0, mayReopen);
     // A partial text precedes the questions that have waited for its reply.
     const last = messages.length && waitingCount(chat.state);
     const later = last ? (await this.chat.read({ last })).entries.map(({ data }) => encodeEntry({ data })) : [];

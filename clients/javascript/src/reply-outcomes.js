@@ -1,5 +1,7 @@
 // What a reply's log says about its status and its message.
 
+import { ReplyEnded } from "./errors.js";
+
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
 /** @typedef {import("./reply-log.js").ReplyStatus} ReplyStatus */
 /** @typedef {import("./session.js").SessionInfo} SessionInfo */
@@ -9,6 +11,9 @@ const MAX_REASON_BYTES = 512;
 
 /** @param {SessionInfo} info */
 export const isUnattended = (info) => !info.closed && (!info.writer || info.writer.lost);
+
+/** @param {SessionInfo | null} info */
+export const isRetrying = (info) => Boolean(info?.state?.retrying && (isUnattended(info) || !info.nextIndex));
 
 /** @param {SessionInfo} info @returns {number} */
 export const timeoutOf = (info) => info.state?.timeout ?? Infinity;
@@ -42,4 +47,20 @@ export function messageOf(outcome, entries) {
   const message = { role: "assistant", content: textOf(entries) };
   if (outcome.status !== "complete") return { ...message, ...outcome };
   return entries.at(-1)?.id === MESSAGE_ID ? entries.at(-1)?.data : message;
+}
+
+/** @param {string} name @param {Outcome} outcome @param {unknown} [cause] */
+export function endedError(name, { status, reason }, cause) {
+  const detail = reason ? ` (${reason})` : "";
+  const gone = "it was deleted or has expired, or start() was never called";
+  const problem = {
+    complete: "it is complete",
+    stopped: `it was stopped${detail}`,
+    superseded: "a newer reply has superseded it",
+    failed: `it has failed${detail}`,
+    open: gone,
+    gone,
+  }[status];
+  const error = new ReplyEnded(`reply ${name}: ${problem}. Do not retry the job.`, { cause });
+  return Object.assign(error, { status: status === "open" ? "gone" : status, reason });
 }

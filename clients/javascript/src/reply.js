@@ -1,14 +1,14 @@
 // One reply of a conversation: its start, its job, its readers and its end.
 
 import { check, FUNCTION, guardOf, REASON, rejectOptions, TEXT } from "./arguments.js";
-import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
+import { LeaseLost, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { checkIsPlain } from "./pending.js";
 import { ReplyEvents } from "./reply-events.js";
 import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
 import { pointerOf, publicReason, ReplyLog } from "./reply-log.js";
-import { closeReason, MESSAGE_ID, textOf } from "./reply-outcomes.js";
+import { closeReason, endedError, isRetrying, MESSAGE_ID, textOf } from "./reply-outcomes.js";
 import { Pieces } from "./reply-pieces.js";
 import { awaitTurn } from "./reply-turn.js";
 import { forwardAbort } from "./time.js";
@@ -96,20 +96,25 @@ export class Reply {
   }
 
   /**
-   * Returns the status, and the text that is durable.
-   * @returns {Promise<Outcome & { text: string }>}
+   * Returns the status, and the text that is durable. `retrying` is present while an open reply's job has failed, and
+   * the next attempt has written nothing yet.
+   * @returns {Promise<Outcome & { text: string, retrying?: true }>}
    */
   async read() {
-    const outcome = await this.#log.review(await this.#log.log.info());
+    const info = await this.#log.log.info();
+    const outcome = await this.#log.review(info);
+    const notice = outcome.status === "open" && isRetrying(info) && { retrying: /** @type {const} */ (true) };
     const contents = await this.#log.log.read({ emptyIfAbsent: false });
     checkIsPlain(this.name, contents?.state);
-    return contents ? { ...outcome, text: textOf(contents.entries) } : { status: "gone", reason: null, text: "" };
+    return contents
+      ? { ...outcome, text: textOf(contents.entries), ...notice }
+      : { status: "gone", reason: null, text: "" };
   }
 
   /**
-   * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover, and
-   * last `end` with the status and reason. It also ends after `duration` seconds (20), and the browser reconnects. So a
-   * server that waits for its responses can shut down.
+   * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover,
+   * `retrying` with true or false after a failed attempt, and last `end` with the status and reason. It also ends after
+   * `duration` seconds (20), and the browser reconnects. So a server that waits for its responses can shut down.
    * The format `ai-sdk` is the UI message stream of Vercel's AI SDK. It always begins at the start of the reply, has no
    * `duration` by default, and ends with an error if the reply is still open.
    * @param {string | null} [lastEventId] @param {EventOptions} options @returns {AsyncGenerator<string, void>}
@@ -169,7 +174,7 @@ export class Reply {
     const { log } = this.#log;
     const settle = async () => await this.#log.settle(await log.info());
     const info = await log.info({ signal });
-    if (!info || info.closed || !await this.#log.isStarted()) throw this.#ended(await settle());
+    if (!info || info.closed || !await this.#log.isStarted()) throw endedError(this.name, await settle());
     checkIsPlain(this.name, info.state);
     let hasBegun = false;
     const terms = { ttl: info.ttl, leaseTtl, wait, signal, takeOver: true, ifExists: true };
@@ -178,10 +183,10 @@ export class Reply {
       .catch(async (error) => {
         const outcome = signal?.aborted ? null : await settle().catch(() => null);
         const isOwn = !outcome || outcome.status === "open" || (hasBegun && outcome.status === "failed");
-        throw isOwn ? error : this.#ended(outcome, error);
+        throw isOwn ? error : endedError(this.name, outcome, error);
       });
     const outcome = await settle();
-    if (outcome.status !== "complete") throw this.#ended(outcome);
+    if (outcome.status !== "complete") throw endedError(this.name, outcome);
     return result;
   }
 
@@ -235,7 +240,9 @@ export class Reply {
     this.#fenced = [];
     this.message = undefined;
     try {
-      if (!await awaitTurn(this.#log, isQueued, writer.signal)) throw this.#ended({ status: "gone", reason: null });
+      if (!await awaitTurn(this.#log, isQueued, writer.signal)) {
+        throw endedError(this.name, { status: "gone", reason: null });
+      }
       const result = await body(this);
       await pieces.flush(this.message === undefined ? undefined : { id: MESSAGE_ID, data: this.message });
       return result;
@@ -261,22 +268,6 @@ export class Reply {
     for await (const _ of new Feed(this.#transport, { session: this.name }, { fromRevision, signal })) {
       writer._renewNow();
     }
-  }
-
-  /** @param {Outcome} outcome @param {unknown} [cause] */
-  #ended({ status, reason }, cause) {
-    const detail = reason ? ` (${reason})` : "";
-    const gone = "it was deleted or has expired, or start() was never called";
-    const problem = {
-      complete: "it is complete",
-      stopped: `it was stopped${detail}`,
-      superseded: "a newer reply has superseded it",
-      failed: `it has failed${detail}`,
-      open: gone,
-      gone,
-    }[status];
-    const error = new ReplyEnded(`reply ${this.name}: ${problem}. Do not retry the job.`, { cause });
-    return Object.assign(error, { status: status === "open" ? "gone" : status, reason });
   }
 }
 

@@ -1,9 +1,9 @@
 /**
- * The changes that remove the pointer. Release 0.7 recognizes an empty log only without state.
+ * The changes that remove the pointer. Listings recognize an empty log by its state's names.
  * @param {boolean} hasEntries @param {Record<string, any>} state @param {number} replyTtl
- * @returns {import("./entries.js").Changes}
+ * @param {boolean} keepsDecisions @returns {import("./entries.js").Changes}
  */
-export function settling(hasEntries: boolean, state: Record<string, any>, replyTtl: number): import("./entries.js").Changes;
+export function settling(hasEntries: boolean, state: Record<string, any>, replyTtl: number, keepsDecisions: boolean): import("./entries.js").Changes;
 /** @param {string} reply @param {unknown} message @param {boolean} isEncrypted */
 export function partialEntry(reply: string, message: unknown, isEncrypted: boolean): Promise<{
     data: {

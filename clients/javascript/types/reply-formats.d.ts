@@ -7,6 +7,8 @@ export class EventSourceFormat {
     /** @param {StreamEntry} entry */
     entry({ data, offset }: StreamEntry): string;
     reset(): string;
+    /** @param {boolean} isRetrying */
+    retrying(isRetrying: boolean): string;
     /**
      * Without the event `end`, the browser reconnects.
      * @param {Outcome} outcome
@@ -26,6 +28,8 @@ export class AISDKFormat {
     /** @param {StreamEntry} entry */
     entry({ data }: StreamEntry): string;
     reset(): string;
+    /** @param {boolean} retrying */
+    retrying(retrying: boolean): string;
     /**
      * The SDK ignores `abort` and reads nothing after `error`, so the status precedes them as metadata.
      * @param {Outcome} outcome

@@ -13,6 +13,8 @@ export function publicReason(error: unknown): string;
 /** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
 export const ATTACHED: "/@raftd/";
 export const OVERDUE: "no job has worked on it";
+/** The least TTL of an open reply's log if it has a job, which may wait behind a backlog. */
+export const QUEUED_TTL: 86400;
 export class ReplyLog {
     /**
      * @param {import("./transport.js").Transport} transport
@@ -44,6 +46,13 @@ export class ReplyLog {
     review(info: SessionInfo | null, waited?: number): Promise<Outcome>;
     /** The reply for which this one waits. */
     predecessor(): Promise<ReplyLog | null>;
+    /**
+     * Whether its job is waiting, delayed or running. A token that cannot tell leaves the decision to others.
+     * @param {SessionInfo} info
+     */
+    hasQueuedJob(info: SessionInfo): Promise<boolean>;
+    /** @param {string} name */
+    findKey(name: string): Promise<import("./wire.js").Answer | null>;
     /**
      * Once the log is closed or gone: fences its job, stores the message, and removes the pointer.
      * @param {SessionInfo | null} seen @returns {Promise<Outcome>}

@@ -30,16 +30,18 @@ export class Reply {
      */
     stop(reason?: string | null | undefined): Promise<boolean>;
     /**
-     * Returns the status, and the text that is durable.
-     * @returns {Promise<Outcome & { text: string }>}
+     * Returns the status, and the text that is durable. `retrying` is present while an open reply's job has failed, and
+     * the next attempt has written nothing yet.
+     * @returns {Promise<Outcome & { text: string, retrying?: true }>}
      */
     read(): Promise<Outcome & {
         text: string;
+        retrying?: true;
     }>;
     /**
-     * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover, and
-     * last `end` with the status and reason. It also ends after `duration` seconds (20), and the browser reconnects. So a
-     * server that waits for its responses can shut down.
+     * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover,
+     * `retrying` with true or false after a failed attempt, and last `end` with the status and reason. It also ends after
+     * `duration` seconds (20), and the browser reconnects. So a server that waits for its responses can shut down.
      * The format `ai-sdk` is the UI message stream of Vercel's AI SDK. It always begins at the start of the reply, has no
      * `duration` by default, and ends with an error if the reply is still open.
      * @param {string | null} [lastEventId] @param {EventOptions} options @returns {AsyncGenerator<string, void>}

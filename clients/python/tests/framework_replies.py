@@ -40,6 +40,9 @@ class Framework:
         """Those in the conversation."""
         raise NotImplementedError
 
+    async def delete(self) -> None:
+        raise NotImplementedError
+
     async def reach(self, place: str) -> None:
         if place == self.fail_at:
             raise ConnectionError(INSTRUCTIONS)

@@ -61,7 +61,7 @@ async def shown(reply: AsyncReply, duration: float = LONG) -> tuple[list[Any], d
                     parts.clear()
                 elif kind == "message" and parts and isinstance(parts[-1], str):
                     parts[-1] += data
-                else:
+                elif kind != "retrying":
                     parts.append(data)
 
 

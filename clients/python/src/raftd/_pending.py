@@ -5,7 +5,7 @@ They are the entries of `CHAT/@raftd/replies`, each with the fields of `Pending`
 - `pending_ttl`, the conversation's TTL or null, while the log has entries or the open reply may add one. Listings and
   deletions recognize the log by it.
 - `delivery`, from the moment when a job may have passed some of the entries on.
-- `decisions`, on tool calls, until the open reply has applied them.
+- `decisions`, on tool calls, until the open reply has applied them. They stay for a retry of its failed job.
 - `next`, while a reply waits for the end of one that carries out a decision: its `id`, the id that it comes `after`,
   and the `count` of the last entries, which arrived after the decision. It is void unless the pointer is `after`."""
 
@@ -133,11 +133,12 @@ def starting(write: Write, log: SessionContents, reply_ttl: float) -> Write:
     return replace(write, unset=[NEXT], ttl=None if needed is None else max(needed, reply_ttl, POINTER_TTL))
 
 
-def settling(write: Write, log: SessionContents, reply_ttl: float) -> Write:
-    """Adds the TTL to the write that removes the pointer. Release 0.7 recognizes an empty log only without state."""
+def settling(write: Write, log: SessionContents, reply_ttl: float, keeps_decisions: bool) -> Write:
+    """Adds the TTL to the write that removes the pointer. Listings recognize an empty log by its state's names."""
     if write.append or log.entries:
         return replace(write, ttl=log.state.get(PENDING_TTL))
-    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY, DECISIONS], ttl=max(reply_ttl, POINTER_TTL))
+    unset = [*write.unset, PENDING_TTL, DELIVERY, *([] if keeps_decisions else [DECISIONS])]
+    return replace(write, unset=unset, ttl=max(reply_ttl, POINTER_TTL))
 
 
 def unstored_text(shown: str, stored: Iterable[str]) -> str:

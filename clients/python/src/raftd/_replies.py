@@ -11,12 +11,13 @@ The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a st
 accept the message. `starts` counts the calls of `start` that may rely on the log, if there have been several.
 It is `decided` if it carries out a decision without such an id, and `encrypted` if its pieces are. A complete
 reply has a `reason` if its decision has run nothing.
-A reply with a queued job has `job`, with its `queue` and `id`, and the `log_ttl` that applies once it has ended.
+A reply with a queued job has `job`, with its `queue` and `id`, and the `log_ttl` that applies once it has ended. It has
+`retrying` once an attempt at that job has failed.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Literal, cast
 
 from ._arguments import check
@@ -27,6 +28,7 @@ from ._sessions import ATTACHED, Entry, SessionInfo
 ReplyStatus = Literal["open", "complete", "stopped", "superseded", "failed", "gone"]
 
 POINTER = "reply"
+RETRYING = "retrying"
 MESSAGE_ID = "message"
 OVERDUE = "no job has worked on it"
 QUEUED_TTL = 86400.0
@@ -50,6 +52,8 @@ class ReplyInfo:
     """`gone` if it was never started, was deleted or has expired."""
     reason: str | None = None
     text: str = ""
+    retrying: bool = field(default=False, compare=False)
+    """True while an open reply's job has failed, and the next attempt has written nothing yet."""
 
 
 def pointer_log(chat: str) -> str:
@@ -92,7 +96,7 @@ def outcome_of(log: SessionInfo | None) -> ReplyInfo:
     if log is None:
         return ReplyInfo("gone")
     if log.closed is None:
-        return ReplyInfo("open")
+        return ReplyInfo("open", retrying=RETRYING in (log.state or {}) and (is_unattended(log) or not log.next_index))
     if not log.closed.stopped:
         state = log.state or {}
         return (

@@ -40,6 +40,9 @@ class EventSourceFormat:
     def reset(self) -> str:
         return "id: -1\nevent: reset\ndata: null\n\n"
 
+    def retrying(self, is_retrying: bool) -> str:
+        return f"event: retrying\ndata: {json.dumps(is_retrying)}\n\n"
+
     def end(self, outcome: ReplyInfo) -> str:
         """Without the event `end`, the browser reconnects."""
         data = json.dumps({"status": outcome.status, "reason": outcome.reason})
@@ -78,6 +81,9 @@ class AISDKFormat:
         self._calls.clear()
         self._unfinished.clear()
         return _chunk("reset-step")
+
+    def retrying(self, is_retrying: bool) -> str:
+        return _chunk("message-metadata", messageMetadata={"retrying": is_retrying})
 
     def end(self, outcome: ReplyInfo) -> str:
         """The SDK ignores `abort` and reads nothing after `error`, so the status precedes them as metadata."""

@@ -7,6 +7,7 @@ import pytest
 from agents import Agent, function_tool
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from framework_replies import CHECKS, INSTRUCTIONS, QUESTION, Framework
+from generated_retries import check_retries
 from google.adk.agents import LlmAgent, SequentialAgent
 from google.adk.models.base_llm import BaseLlm
 from google.adk.models.llm_response import LlmResponse
@@ -130,6 +131,13 @@ def with_node(node, test):
 @pytest.mark.parametrize("framework", [OpenAI, ADK])
 def test_a_run(node, framework, check):
     with_node(node, lambda client: check(framework(client)))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("count", [15, pytest.param(500, marks=pytest.mark.nightly(job="replies"))])
+@pytest.mark.parametrize("framework", [OpenAI, ADK])
+def test_generated_retries(node, seed, framework, count):
+    check_retries(framework, node.url, seed, count)
 
 
 def test_a_stop_between_two_tokens_cancels_an_openai_run(node):

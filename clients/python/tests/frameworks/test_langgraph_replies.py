@@ -9,6 +9,7 @@ from uuid import uuid4
 
 import pytest
 from framework_replies import CHECKS, INSTRUCTIONS, QUESTION, Framework
+from generated_retries import check_retries
 from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import AIMessageChunk, BaseMessage, HumanMessage, SystemMessage
 from langchain_core.outputs import ChatGenerationChunk
@@ -79,6 +80,9 @@ class LangGraph(Framework):
         graph = self.builder.compile(checkpointer=RaftdSaver(self.client, lease=held))
         await stream_reply(reply, graph, self.input, self.config, lease=held)
 
+    async def delete(self) -> None:
+        await RaftdSaver(self.client).adelete_thread(self.user)
+
     async def texts(self) -> list[str]:
         state = await self.builder.compile(checkpointer=RaftdSaver(self.client)).aget_state(self.config)
         return [
@@ -131,6 +135,12 @@ def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> Non
             await check(LangGraph(client))
 
     asyncio.run(main())
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("count", [15, pytest.param(500, marks=pytest.mark.nightly(job="replies"))])
+def test_generated_retries(node: Node, seed: int, count: int) -> None:
+    check_retries(LangGraph, node.url, seed, count)
 
 
 @pytest.mark.ci

@@ -127,7 +127,8 @@ class AsyncReply:
         format: Literal["event-source", "ai-sdk"] = "event-source",
     ) -> AsyncGenerator[str, None]:
         """Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a
-        takeover, and last `end` with the status and reason. Pass the request's `Last-Event-ID` to resume.
+        takeover, `retrying` with true or false after a failed attempt, and last `end` with the status and reason. Pass
+        the request's `Last-Event-ID` to resume.
 
         The response also ends after `duration` seconds (20), and the browser reconnects. So a server that waits for its
         responses can shut down.

@@ -1,6 +1,7 @@
 """A reply as server-sent events for a browser."""
 
 from collections.abc import AsyncGenerator
+from dataclasses import replace
 from math import inf
 
 from .. import _replies as replies
@@ -15,6 +16,8 @@ from .tasks import time_limit
 from .transport import AsyncTransport
 
 KEEPALIVE_SECONDS = 5.0
+FIRST_PAUSE_SECONDS = 1.0
+"""After this long without a piece, a reader checks whether the job has failed. The pauses then double."""
 SHORTEST_PAUSE_SECONDS = 0.1
 
 
@@ -36,6 +39,11 @@ class ReplyEvents:
         self._format = format
         self._clock = transport.cluster.clock
         self._pause = KEEPALIVE_SECONDS
+        self._quiet_since = self._clock()
+        self._was_retrying: bool | None = None
+        """What this response has last reported."""
+        self._retry_index: int | None = None
+        """Once an attempt has failed: the entries from this index on are newer than the last review."""
 
     async def events(self) -> AsyncGenerator[str, None]:
         yield self._format.opening
@@ -46,24 +54,31 @@ class ReplyEvents:
             if outcome.status != "gone" and (start := self._format.start()):
                 yield start
             while outcome.status != "gone" and outcome is not ABANDONED:
+                if notice := self._notice(outcome.retrying):
+                    yield notice
                 try:
                     follower = follower or self._follow()
                     # The rest of a closed log takes as long as it takes: a retry would be no faster.
                     entries = await self._receive(follower, deadline if outcome.status == "open" else None)
                 except LogReset:
                     follower = self._after = None
+                    self._retry_index = self._retry_index and 0
                     yield self._format.reset()
                     continue
                 if entries is None:
                     outcome = await self._review()
                     break
+                if entries:
+                    self._quiet_since = self._clock()
+                    if self._retry_index is not None and entries[-1].index >= self._retry_index:
+                        outcome = replace(outcome, retrying=False)
                 pieces = unseal_entries(self._reply.cipher, [each for each in entries if each.id is None])
                 yield self._format.entries(pieces) or KEEPALIVE
                 if self._clock() >= deadline and outcome.status == "open" and follower.closed is None:
                     break
                 if not entries:
                     outcome = await self._review()
-            if end := self._format.end(outcome):
+            if end := self._notice(outcome.retrying) + self._format.end(outcome):
                 yield end
         except Exception as error:
             # A server or proxy may end the response normally after an exception.
@@ -75,6 +90,13 @@ class ReplyEvents:
             if follower is not None:
                 await follower.close()
 
+    def _notice(self, is_retrying: bool) -> str:
+        """The first one may be false, since a page that reconnects still has the last value."""
+        if self._retry_index is None or is_retrying == self._was_retrying:
+            return ""
+        self._was_retrying = is_retrying
+        return self._format.retrying(is_retrying)
+
     def _follow(self) -> AsyncFollower:
         try:
             following = Following(self._reply.log.name, self._after, inf, self._transport.cluster.longest_wait)
@@ -84,7 +106,8 @@ class ReplyEvents:
 
     async def _receive(self, follower: AsyncFollower, deadline: float | None) -> list[FollowedEntry] | None:
         """Empty after a pause, and None at the end of the log."""
-        pause = None if deadline is None else max(SHORTEST_PAUSE_SECONDS, min(self._pause, deadline - self._clock()))
+        longest = min(self._pause, max(FIRST_PAUSE_SECONDS, self._clock() - self._quiet_since))
+        pause = None if deadline is None else max(SHORTEST_PAUSE_SECONDS, min(longest, deadline - self._clock()))
         limit = self._clock() + (pause or KEEPALIVE_SECONDS)
         try:
             async with time_limit(pause):
@@ -104,4 +127,6 @@ class ReplyEvents:
         if info is not None:
             self._reply.check_cipher(info.state)
             self._pause = min(KEEPALIVE_SECONDS, replies.timeout_of(info))
+            if replies.RETRYING in (info.state or {}) and not info.closed:
+                self._retry_index = info.next_index
         return await self._transport.run(self._reply.poll(info))

@@ -8,6 +8,7 @@ from typing import Any, Literal, get_args
 
 from .._async.reply import AsyncReply
 from .._ciphers import seal_piece, unseal_entries
+from .._errors import ReplyError
 from .._lease import Lease
 from .._operations.fence import can_check, fencing
 from .._operations.log import Log
@@ -58,6 +59,11 @@ class Run:
         self._is_delivering = False
         self._has_asked = "asks" in state
         self._is_decided = is_decided(state)
+        self._is_queued = "job" in state
+
+    def failure(self, reason: str, is_transient: bool) -> Exception:
+        """For an error that the framework reports without raising it. A queue retries a provider's outage."""
+        return ConnectionError(reason) if is_transient and self._is_queued else ReplyError(reason)
 
     async def remember(self, **notes: Any) -> None:
         """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""

@@ -208,7 +208,7 @@ class ReplyLog:
         caller has seen it without one."""
         is_idle = info and replies.is_unattended(info)
         is_overdue = info and is_idle and max(waited, replies.idle_seconds(info)) >= replies.timeout_of(info)
-        if info and is_overdue and not (yield from _has_queued_job(info)):
+        if info and is_overdue and not (yield from has_queued_job(info)):
             if (predecessor := (yield from self.predecessor())) is None:
                 return (yield from self.end("failed", replies.OVERDUE, info.revision))
             # The timeout of a waiting reply begins with its turn.
@@ -309,7 +309,8 @@ class ReplyLog:
             if (waiting := pending.waiting_id(chat.state)) and (yield from self._sibling(waiting)._restart_timeout()):
                 write = replace(write, set={POINTER: waiting}, unset=[NEXT, DECISIONS])
             else:
-                write = pending.settling(write, chat, log_ttl)
+                may_reopen = replies.outcome_of(info).status == "failed" and "job" in ((info and info.state) or {})
+                write = pending.settling(write, chat, log_ttl, may_reopen)
         yield from self.chat.write(write, chat.revision)
 
     def _restart_timeout(self) -> Steps[bool]:
@@ -348,7 +349,7 @@ def current_id(chat: Log, conversation: str, framework: Framework | None) -> Ste
     return None
 
 
-def _has_queued_job(log: SessionInfo) -> Steps[bool]:
+def has_queued_job(log: SessionInfo) -> Steps[bool]:
     """Whether its job is waiting, delayed or running. A token that cannot tell leaves the decision to others."""
     if (job := (log.state or {}).get("job")) is None:
         return False

@@ -39,6 +39,7 @@ class Process:
         self._succeeded = [each for each in earlier if each.result is not None]
         self._has_started = False
         self._is_model_streaming = False
+        self._is_provider_down = False
         self._announced: set[str] = set()
         self._block = object()
         """Identifies the text that is being streamed."""
@@ -126,11 +127,13 @@ class Process:
     async def _translate(self, message: claude.Message) -> None:
         if isinstance(message, claude.AssistantMessage):
             self._announced |= {each.id for each in message.content if isinstance(each, claude.ToolUseBlock)}
+            self._is_provider_down = message.error in ("rate_limit", "server_error")
         match message:
             case claude.MirrorErrorMessage():
                 raise ReplyError("the transcript was not stored") from RuntimeError(message.error)
             case claude.ResultMessage(is_error=True):
-                raise ReplyError("the agent failed") from RuntimeError(f"{message.subtype}: {message.result}")
+                cause = RuntimeError(f"{message.subtype}: {message.result}")
+                raise self._run.failure("the agent failed", self._is_provider_down) from cause
             case claude.SystemMessage(subtype="init"):
                 self._has_started = True
             case claude.StreamEvent(parent_tool_use_id=None, event={"delta": {"type": "text_delta", "text": text}}):

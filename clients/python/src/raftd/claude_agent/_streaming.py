@@ -38,6 +38,7 @@ async def stream_reply(
     """Starts or resumes the session with `ClaudeSDKClient`, and writes the text and tool activity of one turn to the
     reply, with `inner` also those of subagents. `held` is what `exclusive` yields. Omit `prompt` if `start` took the
     question, or to resume a deferred call. A turn that is not stored, or that ends with an error, raises ReplyError.
+    In a queued job, an outage or a rate limit of the API raises ConnectionError instead, so that the queue retries it.
     Readers get a structured output only with `show_result="if_empty"` or `"always"`.
 
     A rerun of the job continues after the stored entries, and returns None if they end the turn."""

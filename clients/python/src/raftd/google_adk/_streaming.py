@@ -1,5 +1,6 @@
 """Streams a run into a reply."""
 
+import re
 from contextlib import aclosing
 from copy import copy
 from typing import Any
@@ -12,7 +13,7 @@ from google.adk.sessions import Session
 from google.adk.sessions.base_session_service import GetSessionConfig
 from google.genai.types import Content
 
-from .. import AsyncReply, ReplyError
+from .. import AsyncReply
 from .._conversations import Conversation
 from .._conversations.run import Run, ShowResult, framework_run
 from .._frameworks import unsupported
@@ -23,6 +24,9 @@ from ._output import Stream, Transcript
 from ._recorder import Recorder
 from ._replay import Replay, is_interruption, snapshot_of
 from ._service import RaftdSessionService
+
+TRANSIENT_CODE = re.compile(r"RESOURCE_EXHAUSTED|UNAVAILABLE|INTERNAL|DEADLINE_EXCEEDED|UNKNOWN_ERROR|429|5\d\d", re.I)
+"""Most models raise an exception in an outage, but Gemini's Interactions API and a ManagedAgent yield an error."""
 
 
 async def stream_reply(
@@ -99,7 +103,8 @@ async def stream_reply(
             await recorder.store_deferred()
             transcript.add_pauses(session.events[start:])
             if error := transcript.error:
-                raise ReplyError(f"the model failed: {getattr(error, 'value', error)}")
+                code = str(getattr(error, "value", error))
+                raise run.failure(f"the model failed: {code}", bool(TRANSIENT_CODE.fullmatch(code)))
             await run.remember(finished=True)
         await run.finish(transcript.items, transcript.result)
 

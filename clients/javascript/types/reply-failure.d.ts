@@ -1,0 +1,36 @@
+export class Failure {
+    /**
+     * @param {import("./transport.js").Transport} transport @param {import("./reply-log.js").ReplyLog} reply
+     * @param {string} conversation @param {{ queue: string, id: string }} job
+     */
+    constructor(transport: import("./transport.js").Transport, reply: import("./reply-log.js").ReplyLog, conversation: string, job: {
+        queue: string;
+        id: string;
+    });
+    /**
+     * The state of the reopened reply, or null.
+     * @param {SessionInfo | null} failed Its closed log. @param {Transcript} chat The pointer's last entry.
+     * @returns {Promise<Record<string, any> | null>}
+     */
+    state(failed: SessionInfo | null, chat: Transcript): Promise<Record<string, any> | null>;
+    /**
+     * Returns the new revision of `chat`. Throws Conflict if that of a framework has changed.
+     * @param {Record<string, any>} state @param {Transcript} chat
+     */
+    record(state: Record<string, any>, chat: Transcript): Promise<import("./wire.js").Integer>;
+    /**
+     * Whether a later reply has completed, and so has had the question.
+     * @param {SessionInfo | null} failed
+     */
+    isAnswered(failed: SessionInfo | null): Promise<boolean>;
+    /**
+     * Of the text that `keepPartial` has stored.
+     * @param {Transcript} chat
+     */
+    partialIndex(chat: Transcript): number | undefined;
+    #private;
+}
+export type Entry = import("./entries.js").Entry;
+export type SessionInfo = import("./session.js").SessionInfo;
+export type Transcript = import("./session.js").Transcript;
+export type Integer = import("./wire.js").Integer;
