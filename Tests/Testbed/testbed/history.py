@@ -3,15 +3,22 @@
 import subprocess
 from pathlib import Path
 
-from .programs import REPOSITORY
+from .programs import REPOSITORY, Programs
 
 RELEASED = REPOSITORY / "Tests" / "Released"
+DIRECTORIES = RELEASED / "directories"
 
 
 def releases() -> dict[str, str]:
     """The commit of each release by its version, oldest first."""
     files = sorted(RELEASED.glob("*/commit"), key=lambda file: [int(part) for part in file.parent.name.split(".")])
     return {file.parent.name: file.read_text().strip() for file in files}
+
+
+def released_programs(release: str) -> Programs:
+    """The binaries of a release, which are built on first use."""
+    folder = Path(subprocess.check_output([REPOSITORY / "scripts/build-release", release], text=True).strip())
+    return Programs(folder.resolve() / "raftd", folder.resolve() / "raftctl")
 
 
 def check_out(revision: str, folder: Path) -> Path:

@@ -1,0 +1,1 @@
+"""Records the data directories of old releases: see README.md."""
