@@ -140,8 +140,6 @@ final class LogImport: ImportTask {
         } else if response.status == .badRequest, let text = try pending.first?.entry.asText() {
             // Data that is not strict JSON is stored as text, as the clients do.
             pending[pending.startIndex].entry = text
-        } else if response.status == .notFound || response.status == .methodNotAllowed {
-            throw ExportFailure("importing conversations needs release 0.6: upgrade the cluster")
         } else {
             try reject(response, line: pending.first?.line ?? line)
         }

@@ -46,7 +46,7 @@ public struct Replay {
     private func mismatch(with head: LogHead) -> String {
         let remedy: String =
             if head.format > state.diskFormat.rawValue {
-                "the backup was saved in disk format \(state.diskFormat.rawValue), as by etcdctl, curl or an older raftctl, and lacks parts of the state: use one of raftctl backup"
+                "the backup was saved in disk format \(state.diskFormat.rawValue) and lacks parts of the state: use a newer backup, or one that raftctl backup has made"
             } else if head.release != Version.current {
                 "use raftctl \(head.release), the release that served this log"
             } else {

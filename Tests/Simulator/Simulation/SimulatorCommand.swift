@@ -35,18 +35,8 @@ public enum SimulatorCommand {
         case "crash-points": return CrashPointCommand.run(rest)
         case "check-history": return HistoryCommand.run(rest, reading: source)
         case "requests" where !rest.isEmpty: return RequestsCommand.run(rest, reading: source)
-        case "crash-loop": return runTrials(crashLoop(rest), note: note)
         default: return runTrials(arguments, note: note)
         }
-    }
-
-    /// The arguments of `run` for `crash-loop --crashes N`, which releases 0.1 and 0.3 have. A run has some twenty crashes.
-    private static func crashLoop(_ arguments: [String]) -> [String] {
-        var rest = arguments
-        if let place = rest.dropLast().firstIndex(of: "--crashes"), let count = Int(rest[place + 1]) {
-            rest[place...place + 1] = ["--runs", "\(count / 20 + 1)"]
-        }
-        return ["run", "--faults", "--only", "crash"] + rest
     }
 
     private static func runTrials(_ arguments: [String], note: @escaping (String) -> Void) -> Int32 {

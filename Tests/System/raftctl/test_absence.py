@@ -90,9 +90,9 @@ def test_raftctl_does_not_take_a_cluster_port_for_an_empty_store(programs, serve
 
 
 @pytest.mark.parametrize(
-    ("headers", "status"), [({}, 2), ({"Raftd-Absent": "key a"}, 2), ({"Raftd-Absent": "key b"}, 1)]
+    ("headers", "status"), [({}, 1), ({"Raftd-Absent": "key a"}, 2), ({"Raftd-Absent": "key b"}, 1)]
 )
-def test_raftctl_understands_servers_with_and_without_the_header(programs, serve, headers, status):
+def test_raftctl_believes_only_the_header(programs, serve, headers, status):
     absent = (404, headers, {"error": "the key does not exist", "code": "not_found"})
     node = serve(lambda path: (200, {"Raftd-Cluster": "c"}, {}) if path == "/livez" else absent)
     assert run(programs.raftctl, "get", "a", "--endpoints", serve(announcing(node))).status == status

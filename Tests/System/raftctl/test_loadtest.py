@@ -104,7 +104,7 @@ def test_own_nodes_saturate_and_ignore_the_cluster_of_the_shell(member, monkeypa
     results, _ = written()
     assert [(sorted(step["loaded"]), sorted(step["checked"])) for step in results["steps"]] == 3 * [(NODES, NODES)]
     assert [step["rate"] for step in results["steps"]][1:] == [500_000, 1_000_000]
-    assert results["saturation_per_second"] == max(step["puts_per_second"] for step in results["steps"])
+    assert results["saturation_per_second"] == max(step["puts"]["per_second"] for step in results["steps"])
     assert results["sustained_per_second"] in (None, results["steps"][0]["rate"]) and "Saturates at" in output
     assert results["steps"][0]["rate"] < 500_000 and "Raise --steps" in output
     assert member.status()["peers"] == []
@@ -181,13 +181,6 @@ def test_a_rejected_change_fails_the_test(programs, tmp_path, monkeypatch):
     results, _ = written()
     assert results["resize"] is None and results["failed_step"]["missing"] == 0
     assert_own_nodes_are_gone(output)
-
-
-def test_a_raftctl_without_retries_is_rejected_before_any_step(programs, tmp_path, monkeypatch, folder):
-    wrapped(programs, tmp_path, monkeypatch, "raftctl", 'echo "USAGE: raftctl bench [--rate <n>]"; exit')
-    status, output = load("--join-leave")
-    assert status == 1 and "too old for --join-leave" in output and "Starting" not in output, output
-    assert list(folder.iterdir()) == []
 
 
 def test_longer_gaps_before_and_after_are_not_the_failover(random):
@@ -287,8 +280,10 @@ def test_the_flags_that_raftctl_advises_exist(programs, tmp_path):
         assert status == 0 and "on node1, node2, node3" in output, output
 
 
-def test_the_spellings_of_raftctl_and_the_abbreviations_of_releases_work(member):
-    status, output = load("--e", member.cluster_address, "--duration=1s1ms", "--insecure", "--c=2", "--s=1")
+def test_the_spellings_of_raftctl_work(member):
+    status, output = load(
+        "--e", member.cluster_address, "--duration=1s1ms", "--insecure", "--connections=2", "--steps=1"
+    )
     assert status == 0, output
     assert (written()[0]["duration"], written()[0]["connections"]) == (2, 2)
     assert [seconds(text) for text in ("7", "7s", "2m", "1h30m", "1d", "1000ms")] == [7, 7, 120, 5400, 86_400, 1]
@@ -338,12 +333,7 @@ def test_bad_arguments_are_named(folder, flags):
 
 
 @pytest.mark.extended
-def test_the_measuring_script_prints_its_table_and_the_guide_deletes_its_keys(programs, member, monkeypatch):
-    output = output_of(REPOSITORY / "scripts/measure/loadtest", *SHORT, "--endpoints", member.cluster_address)
-    head, row, conclusion = output.splitlines()[-3:]
-    assert head == "   offered/s    achieved/s     p50 ms     p99 ms   errors" and row.split()[0] == "100"
-    assert re.match("(not )?saturated at 100 puts a second", conclusion)
-
+def test_the_guide_deletes_its_keys(programs, member, monkeypatch):
     monkeypatch.setenv("PATH", str(programs.raftctl.parent), prepend=os.pathsep)
     monkeypatch.setenv("RAFTCTL_ENDPOINTS", member.cluster_address)
     workload, cleanup = (each for each in manual.blocks("docs/operations/load-testing.md") if "raftctl bench" in each)

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 import pytest
-from load_test.backlog import samples_from_timeline
 from load_test.results import Results
 from load_test.search import Search
 from load_test.steps import Step
@@ -169,10 +168,6 @@ def test_an_objective_that_no_step_or_every_step_meets_adds_no_step(max_p99, fin
     results = server.search(max_p99=max_p99)
     assert len(results.steps) == len(server.search().steps) and results.findings[1].startswith(finding)
     assert results.json["objective_per_second"] in (None, results.json["sustained_per_second"])
-
-
-def test_the_backlog_of_an_older_raftctl_follows_from_its_timeline():
-    assert samples_from_timeline(100, 1, [10, 4, 0, 26, 10, 10, 10, 9]) == [0, 6, 16, 0, 0, 0, 0, 1, 11, 21]
 
 
 def test_a_step_with_errors_misses_the_objective():

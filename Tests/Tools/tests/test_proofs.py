@@ -17,7 +17,6 @@ pytestmark = [pytest.mark.extended, pytest.mark.timeout(1900)]
         ("crash-points --short", 0),
         # A simulation that passes without fsync proves nothing.
         ("run --faults --only crash --seed 1 --runs 10 --without-sync", 1),
-        ("crash-loop --crashes 200 --seed 1 --without-sync", 1),
     ],
 )
 def test_raftsim(command, status):

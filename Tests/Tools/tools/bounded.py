@@ -114,7 +114,7 @@ def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
         log, bound, data, resident = peaks.take_all()
         gib = (number + 1) * options.scale.round_bytes / (1 << 30)
         print(
-            f"{gib:5.2f}  {result['puts_per_second']:6.0f}  {result['p99_ms']:6.1f}  "
+            f"{gib:5.2f}  {result['puts']['per_second']:6.0f}  {result['puts']['p99_ms']:6.1f}  "
             f"{sum(result['errors'].values()):6}  {log // MIB:7}  "
             f"{bound // MIB:5}  {data // MIB:8}  {' '.join(str(size // MIB) for size in resident.values())}",
             flush=True,

@@ -1,1 +1,1 @@
-"""The body of scripts/loadtest. scripts/measure/loadtest shares its steps."""
+"""The body of scripts/loadtest."""

@@ -14,13 +14,6 @@ TOLERANCE_OPERATIONS = 2
 """For the rounding at low rates."""
 
 
-def samples_from_timeline(rate: int, seconds: int, timeline: list[int]) -> list[int]:
-    """The backlog of a load of puts, from their number in each interval. raftctl before 0.10 reports only that."""
-    count = seconds * INTERVALS_PER_SECOND
-    totals = accumulate((timeline + [0] * count)[:count])
-    return [max(0, math.ceil(rate * index / INTERVALS_PER_SECOND) - total) for index, total in enumerate(totals, 1)]
-
-
 @dataclass(frozen=True)
 class Backlog:
     rate: int

@@ -66,8 +66,6 @@ def find_binaries(*names: str) -> list[Path]:
 
 
 def load_own_nodes(driver: Driver, programs: Programs, options: argparse.Namespace) -> None:
-    if options.join_leave:
-        driver.require_retries()
     # The shell's settings may belong to a real cluster.
     for name in os.environ.keys() - TIMING_VARIABLES:
         if name.startswith(("RAFTD_", "RAFTCTL_")):

@@ -15,7 +15,6 @@ from testbed import children
 from testbed.cluster import Cluster
 from testbed.node import NodeFailure
 
-from .backlog import samples_from_timeline
 from .changes import Change, Resize
 from .failover import Kill
 from .membership import CHANGE_SECONDS, SPARES, Membership, founders
@@ -104,12 +103,6 @@ class Driver:
         self.results.failover = step
         print(step, flush=True)
 
-    def require_retries(self) -> None:
-        """Raises Stopped unless raftctl can run `resize`."""
-        usage = subprocess.run([self._raftctl, "bench", "--help"], capture_output=True, process_group=0).stdout
-        if b"--retry" not in usage:
-            raise self._too_old("--join-leave")
-
     def resize(self, cluster: Cluster) -> None:
         """Changes the members during one step, with a pause before and after each change. Raises Stopped."""
         rate = self._moderate_rate
@@ -167,9 +160,6 @@ class Driver:
             bench.wait(seconds)
         return bench.poll() is None and not self._signal
 
-    def _too_old(self, feature: str) -> Stopped:
-        return Stopped(1, f"{self._raftctl} is too old for {feature}. Run scripts/build, or change RAFTD_BIN_DIR.")
-
     def _forward(self, number: int, _: object) -> None:
         self._signal = number
         if self._bench:
@@ -202,10 +192,6 @@ class Driver:
                 children.stop(bench)
             output.seek(0)
             step = _parse(output.read())
-        if step and "backlog" not in step.result:
-            if self._workload.reads:
-                raise self._too_old("reads")
-            step.result["backlog"] = samples_from_timeline(rate, self._options.duration, step.result["timeline"])
         if step and status == 0 and not self._signal and not step.leaves_data:
             return step
 

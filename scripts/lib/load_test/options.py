@@ -76,9 +76,6 @@ def _parser(usage: str) -> Arguments:
         help=f"also find the highest rate with this p99 latency; --steps is then {STEPS_WITH_OBJECTIVE} by default",
     )
     add_options(parser, steps=STEPS)
-    # Released programs may abbreviate --steps and --connections so, which --sessions and --ca would make ambiguous.
-    parser.add_argument("--s", type=int, dest="steps", help=argparse.SUPPRESS)
-    parser.add_argument("--c", type=int, dest="connections", help=argparse.SUPPRESS)
     parser.add_argument("--value-size", type=int, default=256, metavar="N", help="bytes per value (default: 256)")
     parser.add_argument("--output-dir", type=Path, default=Path(), metavar="DIR", help="for the results (default: .)")
     return parser

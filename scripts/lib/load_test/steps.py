@@ -27,7 +27,7 @@ class Trace:
     gaps_ns: list[list[int]] = field(default_factory=list)
     """The start and end of each time of at least 1 ms without an acknowledged write."""
     intervals: list[dict[str, Any]] = field(default_factory=list)
-    """For each 100 ms: `latencies_ns`, as pairs of a latency and its count, `failed` and `retried`. Since 0.11."""
+    """For each 100 ms: `latencies_ns`, as pairs of a latency and its count, `failed` and `retried`."""
 
 
 @dataclass(frozen=True)
@@ -48,15 +48,15 @@ class Step:
 
     @property
     def achieved(self) -> float:
-        return self._operations["per_second"]
+        return self.result["operations"]["per_second"]
 
     @property
     def p50(self) -> float:
-        return self._operations["p50_ms"]
+        return self.result["operations"]["p50_ms"]
 
     @property
     def p99(self) -> float:
-        return self._operations["p99_ms"]
+        return self.result["operations"]["p99_ms"]
 
     @property
     def errors(self) -> int:
@@ -78,11 +78,6 @@ class Step:
 
     def __str__(self) -> str:
         return ROW.format(*self.cells)
-
-    @property
-    def _operations(self) -> dict[str, Any]:
-        """Before release 0.10, raftctl has only `puts`."""
-        return self.result.get("operations") or self.result["puts"]
 
 
 def bench_command(raftctl: Path, endpoints: str, options: argparse.Namespace, rate: int) -> list[str]:

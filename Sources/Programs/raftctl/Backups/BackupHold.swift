@@ -13,7 +13,7 @@ final class BackupHold {
         case held(BackupHold)
         /// The cluster needs no scheduled backup now, for this reason.
         case skipped(String, isRunning: Bool)
-        /// The cluster did not register the backup, for this reason: it runs an older release, or cannot write.
+        /// The cluster did not register the backup, for this reason: it cannot write, for example.
         case unavailable(String)
 
         var hold: BackupHold? { if case .held(let hold) = self { hold } else { nil } }
@@ -48,7 +48,7 @@ final class BackupHold {
             if ["not_due", "already_running"].contains(error.code) {
                 return .skipped(error.message, isRunning: error.code == "already_running")
             }
-            return .unavailable(response.status == .notFound ? "it runs a release before 0.5" : error.message)
+            return .unavailable(error.message)
         }
         try hold.startRenewing(revision: nil)
         return .held(hold)
@@ -91,8 +91,7 @@ final class BackupHold {
         ]
         do throws(ToolFailure) {
             let response = try client.send(.json(.post, "\(path)/complete", body.encoded), effect: .once)
-            // A release before 0.5 keeps no record.
-            guard response.status == .ok || response.status == .notFound else { throw ServerError(response).failure }
+            guard response.status == .ok else { throw ServerError(response).failure }
         } catch {
             Console.complain("the backup is complete, but the cluster may not have recorded it: \(error.message)")
         }

@@ -110,9 +110,6 @@ struct TakeBackupCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         guard !unschedule else {
             let response = try client.send(HTTPClientRequest(.delete, "/v1/backup/schedule"), effect: .once)
-            guard response.status != .notFound else {
-                throw ToolFailure("the cluster does not support backup schedules: it runs a release before 0.5")
-            }
             guard response.status == .ok else { throw ServerError(response).failure }
             return reportDone("the cluster no longer expects scheduled backups")
         }

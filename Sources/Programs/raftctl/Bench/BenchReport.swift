@@ -102,11 +102,6 @@ struct BenchReport {
             writer.endObject()
         }
         pair("acknowledged", Int(result.writes.count), &writer)
-        if workload != .sessions {
-            // The puts once more, where release 0.1 had them.
-            pair("puts_per_second", perSecond(result.writes), &writer)
-            pairs(of: result.writes, &writer)
-        }
         pair("errors", result.errors, &writer)
         if plan.idempotencyPrefix != nil { pair("retries", result.retries, &writer) }
         pair("leader_changes", result.leaderChanges, &writer)

@@ -19,13 +19,10 @@ struct LeaveCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let before = try members(on: client)
-        let memberID = before?.memberID(of: member)
-        let byName = removal.request("/raft/leave", for: member)
-        // A late copy of this one removes no later member with the same name. Releases before 0.11 reject it.
-        let byID = memberID.map { removal.request("/raft/leave", for: member, id: $0) }
+        // With the member's number, a late copy of the request removes no later member with the same name.
+        let request = removal.request("/raft/leave", for: member, id: before?.memberID(of: member))
         do throws(ToolFailure) {
-            let fallback = byID == nil ? nil : byName
-            _ = try client.send(byID ?? byName, to: .cluster, effect: .independent, fallback: fallback).document()
+            _ = try client.send(request, to: .cluster, effect: .independent).document()
         } catch {
             // An earlier attempt may have succeeded although its response was lost.
             guard error.status == ToolExit.outcomeUnknown, hasLeft(since: before, on: client) else { throw error }
@@ -77,7 +74,6 @@ struct RemovalOptions: ParsableArguments {
         var fields = JSONObject()
         fields["node_id"] = .string(member)
         if let id { fields["member_id"] = JSONValue(id) }
-        // Releases before 0.4 refuse the field.
         if loseCopies { fields["lose_copies"] = true }
         return .json(.post, path, JSONValue.object(fields).encoded)
     }

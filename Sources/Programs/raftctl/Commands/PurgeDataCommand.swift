@@ -26,8 +26,8 @@ struct PurgeDataCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let response = try client.send(HTTPClientRequest(.post, "/v1/purge"), effect: .once)
-        guard response.status != .notFound, let index = try response.document()["index"]?.uint64 else {
-            throw ToolFailure("purging needs release 0.6: upgrade the cluster")
+        guard let index = try response.document()["index"]?.uint64 else {
+            throw ToolFailure("the response names no purge: check that --endpoints leads to raftd")
         }
         let status = try awaitPurge(index, on: client)
         if cluster.output == .json { Console.say(JSONValue.object(status).text) }

@@ -32,9 +32,7 @@ struct SearchCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         let query: String =
             "text=\(RequestTarget.percentEncoded(text.utf8))&prefix=\(RequestTarget.percentEncoded(prefix.utf8))"
-        // Nodes before release 0.8 reject the parameter.
-        let mode: String = match == "words" ? "&match=words" : ""
-        let list = PagedList(target: "/v1/search?\(query)\(mode)", member: "matches", isStale: false)
+        let list = PagedList(target: "/v1/search?\(query)&match=\(match)", member: "matches", isStale: false)
         let outcome: PagedList.Outcome = try list.show(
             on: client, limit: limit ?? .max, as: cluster.output, columns: ["SESSION", "INDEX", "TIME", "EXCERPT"]
         ) { match in

@@ -28,13 +28,7 @@ struct SessionsCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
-        let outcome: PagedList.Outcome
-        do {
-            outcome = try show(withState: cluster.output == .table, on: client)
-        } catch let failure as ToolFailure where cluster.output == .table && failure.status == .failure {
-            // Releases before 0.5 reject the parameter.
-            outcome = try show(withState: false, on: client)
-        }
+        let outcome: PagedList.Outcome = try show(on: client)
         if outcome.isCut {
             ListingNotice.cut("more session logs are not shown: raise --limit", isExpected: cluster.output == .json)
         } else if outcome.count == 0 {
@@ -43,8 +37,8 @@ struct SessionsCommand: ClusterCommand {
         }
     }
 
-    private func show(withState: Bool, on client: ClusterClient) throws -> PagedList.Outcome {
-        let options: String = (recent ? "&order=changed" : "") + (withState ? "&state=true" : "")
+    private func show(on client: ClusterClient) throws -> PagedList.Outcome {
+        let options: String = (recent ? "&order=changed" : "") + (cluster.output == .table ? "&state=true" : "")
         let target: String = "/v1/sessions?detail=true&prefix=\(RequestTarget.percentEncoded(prefix.utf8))\(options)"
         let columns: [String] = ["SESSION", "ENTRIES", "LATEST HEAP", "LAST ENTRY", "FORKED FROM", "SIZE", "TITLE"]
         return try PagedList(target: target, member: "sessions", isStale: stale)

@@ -21,7 +21,6 @@ struct TransactionCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let body = try StandardIO.readRequest(file: file)
-        // Releases before 0.5 accept plain UTF-8 only.
         let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(body) }
             .mapError { ToolFailure("cannot read the transaction: \($0)") }.get()
         let request = HTTPClientRequest.json(.post, "/v1/txn", text, headers: [idempotency.header])

@@ -67,7 +67,7 @@ struct MemberChecks {
             .filter { $0["setup"]?.object?["keeps_authentication"] != true }
         let message: String = "on \(names(exposed)), a start without the data volumes may disable authentication"
         let advice: String = """
-            With 0.8 or later, run install -o raftd -m 644 /dev/null /etc/raftd/raftd.json.state and restart. In \
+            Run install -o raftd -m 644 /dev/null /etc/raftd/raftd.json.state and restart. In \
             containers, set require-tokens. See "Missing data volumes" in docs/operations/security.md
             """
         return exposed.isEmpty ? nil : Finding(check: "missing-volumes", message: message, remedy: nil, warning: advice)
@@ -77,7 +77,7 @@ struct MemberChecks {
     func loneShipper(_ host: String) -> Finding? {
         let own: JSONValue = .string(RequestTarget.percentEncoded(host.utf8))
         guard members.allSatisfy({ [[], [own]].contains($0["setup"]?.object?["shippers"]?.array) }) else { return nil }
-        let advice: String = "Run raftd-backup-follow, 0.8 or later, on another machine too, so that it can take over"
+        let advice: String = "Run raftd-backup-follow on another machine too, so that it can take over"
         return Finding(check: "shippers", message: "only \(host) ships the log", remedy: nil, warning: advice)
     }
 
@@ -100,7 +100,7 @@ struct MemberChecks {
         let silent: [JSONObject] = members.filter { $0["setup"]?.object == nil }
         guard !silent.isEmpty else { return nil }
         return .failed(
-            check, "not checked on \(names(silent))", remedy: "Make sure that every member runs, with 0.7 or later")
+            check, "not checked on \(names(silent))", remedy: "Make sure that every member runs")
     }
 
     private var versions: Finding {

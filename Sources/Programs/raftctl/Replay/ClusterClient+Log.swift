@@ -51,8 +51,6 @@ extension ClusterClient: ShippedCluster {
             case .complete, .stopped: return body
             case .refused(let refusal) where refusal.code == "not_committed": return nil
             case .refused(let refusal) where refusal.code == "compacted": isCompacted = true
-            case .refused(let refusal) where refusal.status == .notFound:
-                failures.append(.failure(ToolFailure("\(address) does not serve its log: upgrade the cluster to 0.7")))
             case .refused(let refusal): failures.append(.failure(nodes.access.failure(refusal, from: address)))
             case .lost(let error):
                 failures.append(.failure(ToolFailure(nodes.access.reason(error, at: address), ToolExit.unavailable)))

@@ -51,13 +51,12 @@ final class ClusterClient {
     /// Sends a request until a node gives a final response: any but 401 (another node may know the token), 503 (no leader, overloaded; but
     /// not a member that does not exist), and those that leave the outcome unknown.
     ///
-    /// - Parameter fallback: for a node that rejects the request with 400, as an older release does.
     /// - Throws: exit 69 if there was none in time and nothing can have changed; 75 if it may have; 77 if the token is not accepted or may
     ///   not do this.
     func send(
-        _ request: HTTPClientRequest, to port: Port = .client, effect: Effect, fallback: HTTPClientRequest? = nil
+        _ request: HTTPClientRequest, to port: Port = .client, effect: Effect
     ) throws(ToolFailure) -> HTTPClientResponse {
-        let inquiry = Inquiry(nodes, request, fallback: fallback)
+        let inquiry = Inquiry(nodes, request)
         var attempts = Attempts(effect: effect, access: nodes.access)
         let result = Result { () throws(ToolFailure) in try send(inquiry, to: port, &attempts) }
         guard effect == .independent else { return try result.get() }

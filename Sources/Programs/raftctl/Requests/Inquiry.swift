@@ -18,17 +18,15 @@ final class Inquiry {
 
     private let nodes: NodeClients
     private let request: HTTPClientRequest
-    private let fallback: HTTPClientRequest?
     /// The nodes that have not answered, with the time at which they were asked.
     private var asked: [Endpoint: UInt64] = [:]
     private var answers: [Answer] = []
     /// The time of the slowest answer, which the next may need, too.
     private var slowestMilliseconds: UInt64 = 0
 
-    init(_ nodes: NodeClients, _ request: HTTPClientRequest, fallback: HTTPClientRequest? = nil) {
+    init(_ nodes: NodeClients, _ request: HTTPClientRequest) {
         self.nodes = nodes
         self.request = request
-        self.fallback = fallback
     }
 
     /// True if any node has not answered yet, or its answer has not been taken.
@@ -42,15 +40,7 @@ final class Inquiry {
     func ask(_ address: Endpoint, within milliseconds: UInt64) {
         asked[address] = nodes.loop.nowNanoseconds
         let patience = max(milliseconds, Self.leastMilliseconds, slowestMilliseconds + Self.marginMilliseconds)
-        nodes.send(request, to: address, timeoutMilliseconds: patience) { [weak self] result in
-            guard let self else { return }
-            guard let fallback, case .success(let response) = result, response.status == .badRequest else {
-                return take(result, from: address)
-            }
-            nodes.send(fallback, to: address, timeoutMilliseconds: patience) { [weak self] in
-                self?.take($0, from: address)
-            }
-        }
+        nodes.send(request, to: address, timeoutMilliseconds: patience) { [weak self] in self?.take($0, from: address) }
     }
 
     /// Waits for the next answers, up to the given time.

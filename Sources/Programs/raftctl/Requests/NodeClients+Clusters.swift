@@ -6,7 +6,7 @@ import Transport
 extension NodeClients {
     /// The node that answers at an address which another one has told.
     enum Neighbour {
-        /// A node of the cluster. Releases before 0.8 do not report their ID.
+        /// A node of the cluster. One that is starting does not report its ID.
         case member(id: String?)
         /// A node of another one.
         case stranger(ToolFailure)
@@ -20,15 +20,15 @@ extension NodeClients {
     /// - Parameter status: of the node that has told the addresses.
     func neighbours(at told: [Endpoint], in status: NodeStatus) -> [Neighbour] {
         var answers = askAll(told, HTTPClientRequest(.get, "/livez"))
-        // Releases before 0.4 tell it only there, and only while they have no tokens.
-        let old = told.indices.filter { place in
+        // A node that is starting, or has no cluster yet, sends no header. Its status tells it from another server.
+        let unknown = told.indices.filter { place in
             if case .success(let response) = answers[place] {
                 !response.headers.contains(Self.clusterHeader)
             } else {
                 false
             }
         }
-        for (place, answer) in zip(old, askAll(old.map { told[$0] }, HTTPClientRequest(.get, "/raft/status"))) {
+        for (place, answer) in zip(unknown, askAll(unknown.map { told[$0] }, HTTPClientRequest(.get, "/raft/status"))) {
             answers[place] = answer
         }
         return zip(told, answers).map { endpoint, answer in

@@ -35,7 +35,7 @@ struct NodeStatus {
         memberAddresses.contains { $0.id == name || $0.address == name } || peers.contains(name)
     }
 
-    /// The committed members' numbers by name; `nil` from a release before 0.11.
+    /// The committed members' numbers by name.
     var memberIDs: JSONObject? { document["member_ids"]?.object }
 
     /// The number of the member with this ID or address.
