@@ -1,11 +1,9 @@
 """The last hour of each member, and the record of elections and changes of members."""
 
-import subprocess
 from itertools import pairwise
 
 import pytest
 from testbed.members import join, leave
-from testbed.programs import REPOSITORY
 from testbed.support.callers import api, peer, refusal
 from testbed.support.nodes import STEADY, roles
 from testbed.support.tokens import new_caller, require_tokens
@@ -151,23 +149,6 @@ def test_the_timeline_shows_the_outages_of_a_cluster_that_was_formed_by_joins(ne
     eventually("the outage", lambda: lasting(first) == (["no_leader"], {leader.node_id, second.node_id}))
     second.start()
     eventually("the majority", lambda: lasting(first) == (["no_fault_tolerance"], {leader.node_id}))
-
-
-@pytest.mark.nightly(job="release-upgrade", short=True)
-def test_a_member_of_release_0_9_has_no_samples(new_cluster):
-    folder = subprocess.check_output([REPOSITORY / "scripts/build-release", "0.9"], text=True).strip()
-    cluster = new_cluster()
-    first, second, old = cluster.nodes
-    old.arguments[0] = f"{folder}/raftd"
-    cluster.start(timeout=60)
-    wait_samples(first, 2)
-    samples = samples_by_member(first)
-    assert samples[second.node_id]["time"] and samples[old.node_id] is None
-    assert old.get(ROUTE).status == 404
-    for node in (first, old):
-        eventually("a healthy cluster", lambda node=node: node.get("/v1/cluster").json()["status"] == "healthy")
-    row = first.get("/v1/cluster").json()["members"][2]
-    assert row["votes"] and row["term"] == cluster.term and row["commit_index"] > 0
 
 
 def three_of_four(new_cluster, *flags):

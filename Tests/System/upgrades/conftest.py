@@ -1,16 +1,16 @@
 """Clusters of an older release. Options replace the release and the links of a test's `plan`:
 
-pytest Tests/System/upgrades -m 'nightly(short=True)' --from=0.6 --links=30,50
+pytest Tests/System/upgrades -m 'nightly(short=True)' --from=PATH --links=30,50
 """
 
-import subprocess
 from pathlib import Path
 
 import pytest
 from testbed.cluster import Cluster
+from testbed.history import released_programs
 from testbed.links import Network, parse_link
 from testbed.packages import require_debian
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 
 
 def pytest_addoption(parser):
@@ -25,7 +25,7 @@ def old(plan, programs, pytestconfig):
     if source is None:
         return programs
     if "/" not in source:
-        source = subprocess.check_output([REPOSITORY / "scripts/build-release", source], text=True).strip()
+        return released_programs(source)
     return Programs(Path(source, "raftd").resolve(), Path(source, "raftctl").resolve())
 
 

@@ -28,7 +28,6 @@ class MixedClient:
 
     def __init__(self, node: Node, seed: int):
         self.node = node
-        # A node holds a request for 5 s before it rejects it for the release of another member.
         self.connection = Client(node.client_port, timeout=30, host=node.site.host)
         self.random = random.Random(f"{seed}/{node.node_id}")
         self.begun = 0
@@ -111,8 +110,8 @@ class MixedClient:
         return answer
 
     def _failure(self, path: str, status: int, text: str) -> Failed:
-        """A restart explains 503 and 504, unless the response asks for another release."""
-        if status not in (503, 504) or "release" in text:
+        """A restart explains 503 and 504, unless the response asks for an upgrade."""
+        if status not in (503, 504) or "upgrade" in text:
             self.violations.append(f"{self.node.node_id} rejected {path}: {status} {text}")
         return Failed(status)
 
@@ -122,8 +121,6 @@ class MixedLoad:
 
     def __init__(self, cluster: Cluster, seed: int):
         self.cluster = cluster
-        # A new cluster rejects this load until each node knows that all have confirmed their release.
-        cluster.wait_upgraded(timeout=30)
         first = cluster.nodes[0]
         self.call = partial(call, first.client_port, host=first.site.host)
         self.call("lease/grant", ID=LEASE, TTL=LEASE_SECONDS)

@@ -1,5 +1,7 @@
 """What upgrades and rollbacks have in common."""
 
+from dataclasses import replace
+from itertools import takewhile
 from typing import NamedTuple
 
 from testbed.client import Answer
@@ -7,11 +9,14 @@ from testbed.cluster import Cluster
 from testbed.forked_conversations import ForkedConversations
 from testbed.node import Node
 from testbed.programs import Programs
+from testbed.support.callers import api
+from testbed.support.waiting import wait_status
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
 LAST_RELEASE = "0.11"
-LAST_OLDER_FORMAT = "0.6"
-"""The last release with an older disk format: only an upgrade from it exercises the hold."""
+HELD_FORMAT = 9
+"""The disk format of that release."""
+NEWEST_FORMAT = 10
 HEAP = "/v1/heaps/upgraded"
 CONTENTS = b"contents" * 100_000
 
@@ -21,7 +26,7 @@ class Plan(NamedTuple):
     """The older one. None stands for the binaries under test."""
     is_timed: bool = True
     megabytes: int = 0
-    """Of forked conversations, which are written first. They need release 0.5 or later."""
+    """Of forked conversations, which are written first."""
     seed: int = 1
 
     @property
@@ -51,7 +56,6 @@ class Restarts:
 def write_conversations(cluster: Cluster, megabytes: int) -> ForkedConversations:
     conversations = ForkedConversations(megabytes)
     if megabytes:
-        cluster.wait_upgraded()
         conversations.write(cluster.wait_leader())
         cluster.wait_caught_up()
     return conversations
@@ -60,6 +64,23 @@ def write_conversations(cluster: Cluster, megabytes: int) -> ForkedConversations
 def put_heap(node: Node) -> Answer:
     with node.client(node.client_port, 30) as client:
         return client.put(HEAP, CONTENTS)
+
+
+def add_job(node: Node) -> Answer:
+    """A write that needs the newest format."""
+    return api(node).ask("POST", "/v1/queues/upgrade/jobs", json={"jobs": [{"id": "job", "data": None}]})
+
+
+def hold(node: Node, disk_format: int | None) -> None:
+    """Sets the variable for later starts, or removes it."""
+    others = tuple(takewhile(lambda word: word != "env", node.site.launcher))
+    variable = ("env", f"RAFTD_MAX_FORMAT={disk_format}") if disk_format else ()
+    node.site = replace(node.site, launcher=others + variable)
+
+
+def wait_format(nodes: list[Node], disk_format: int) -> None:
+    for node in nodes:
+        wait_status(node, f"to reach format {disk_format}", lambda status: status["log_format"] == disk_format)
 
 
 def expect_rejected_directory(node: Node, old: Programs) -> None:

@@ -1,11 +1,8 @@
 """Nodes are upgraded under load with RAFTD_MAX_FORMAT, take snapshots, are backed up, and return to the older binary.
 
-After a second, finished upgrade, that binary must reject their directories. If both releases have the same disk format,
-nothing is held, and it must still serve them.
+After a second, finished upgrade, that binary must reject their directories.
 """
 
-from dataclasses import replace
-from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -22,12 +19,16 @@ from .mixed_load import MixedLoad
 from .rolling import (
     CONTENTS,
     HEAP,
-    LAST_OLDER_FORMAT,
+    HELD_FORMAT,
     LAST_RELEASE,
+    NEWEST_FORMAT,
     Plan,
     Restarts,
+    add_job,
     expect_rejected_directory,
+    hold,
     put_heap,
+    wait_format,
     write_conversations,
 )
 
@@ -43,82 +44,64 @@ pytestmark = pytest.mark.parametrize(
             marks=pytest.mark.nightly(job="release-upgrade", short=True),
         ),
         pytest.param(Plan(LAST_RELEASE), id="full", marks=pytest.mark.nightly(job="release-upgrade")),
-        pytest.param(Plan(LAST_OLDER_FORMAT), id="format", marks=pytest.mark.nightly(job="format-upgrade")),
         pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="large-upgrade")),
     ],
 )
 
 
-@pytest.fixture
-def newest(node):
-    """The disk format of the binaries under test."""
-    disk_format = status(node)["log_format"]
-    node.kill()
-    node.wipe()
-    return disk_format
-
-
-def test_a_cluster_rolls_back(plan, old, programs, newest, old_cluster, tmp_path, cleanup):
+def test_a_cluster_rolls_back(plan, old, programs, old_cluster, tmp_path, cleanup):
     cluster = old_cluster(FREQUENT_SNAPSHOTS)
     first = cluster.nodes[0]
     conversations = write_conversations(cluster, plan.megabytes)
     restarts = Restarts(cluster)
     mixed = cleanup.enter_context(MixedLoad(cluster, plan.seed))
     mixed.wait_served("before the upgrade")
-    held = status(first)["log_format"]
 
-    def restart_all(binaries, holders):
+    def restart_all(binaries, limit):
         for node in cluster.nodes:
-            hold(node, held if node in holders else None)
+            hold(node, limit)
             restarts.restart(node, binaries)
             mixed.wait_served(f"after {node.node_id} restarted with {binaries.raftd}")
 
     with Load(cluster, cluster.nodes, clients=8, rate=200, seed=plan.seed) as load:
-        for holders in (cluster.nodes[1:], cluster.nodes):
-            restart_all(programs, holders)
-            converse(first)
-            # A large state takes minutes to reach a snapshot, so it does so only in the first pass.
-            if not plan.megabytes or holders != cluster.nodes:
-                wait_snapshots(cluster, pads_log=plan.megabytes > 0)
-            expect_format(cluster.nodes, held, newest)
+        restart_all(programs, HELD_FORMAT)
+        converse(first)
+        converse(first)
+        wait_snapshots(cluster, pads_log=plan.megabytes > 0)
+        expect_held(cluster.nodes)
         wait_comparison(cluster)
         cluster.wait_for("health", lambda: first.get("/v1/cluster").json()["status"] == "healthy", HANG_SECONDS)
         check_backups(first, old, programs, tmp_path, conversations)
-        restart_all(old, cluster.nodes)
+        restart_all(old, HELD_FORMAT)
         wait_comparison(cluster)
         expect_conversation(cluster.nodes, 2)
         assert conversations.verify(cluster.nodes) == []
 
-        restart_all(programs, cluster.nodes)
-        restart_all(programs, [])
-        cluster.wait_for("the new format", lambda: all(status(node)["log_format"] == newest for node in cluster.nodes))
-        if held == newest:
-            restart_all(old, [])
+        restart_all(programs, None)
+        wait_format(cluster.nodes, NEWEST_FORMAT)
         wait_comparison(cluster)
     if plan.megabytes:
         assert restarts.other_elections == 0
     assert mixed.finish() == []
     assert load.verify() == []
     assert conversations.verify(cluster.nodes) == []
-    if held != newest:
-        for node in cluster.nodes:
-            expect_rejected_directory(node, old)
+    for node in cluster.nodes:
+        expect_rejected_directory(node, old)
 
 
-def test_a_standalone_node_rolls_back(plan, old, programs, newest, tmp_path, cleanup):
+def test_a_standalone_node_rolls_back(plan, old, programs, tmp_path, cleanup):
     cluster = cleanup.enter_context(Cluster(old, tmp_path, [], []))
     node = Node.standalone(old.raftd, tmp_path / "old", tmp_path / "node1.log", FREQUENT_SNAPSHOTS, *plan.flags)
     cluster.nodes.append(node)
     cluster.start()
     converse(node)
-    held = status(node)["log_format"]
-    hold(node, held)
+    hold(node, HELD_FORMAT)
     cluster.restart(node, programs.raftd)
     converse(node)
     assert put_heap(node).status == 201
     with Load(cluster, cluster.nodes, clients=4, rate=200, seed=plan.seed) as load:
         wait_snapshots(cluster)
-        expect_format([node], held, newest)
+        expect_held([node])
         check_backups(node, old, programs, tmp_path, ForkedConversations(0))
         cluster.restart(node, old.raftd)
     expect_conversation([node], 2)
@@ -127,28 +110,49 @@ def test_a_standalone_node_rolls_back(plan, old, programs, newest, tmp_path, cle
 
     hold(node, None)
     cluster.restart(node, programs.raftd)
-    if held < newest:
-        expect_rejected_directory(node, old)
-    else:
-        cluster.restart(node, old.raftd)
-        expect_conversation([node], 2)
+    wait_format([node], NEWEST_FORMAT)
+    expect_rejected_directory(node, old)
+    cluster.restart(node, programs.raftd)
+    expect_conversation([node], 2)
 
 
-def hold(node: Node, disk_format: int | None) -> None:
-    """Sets the variable for later starts, or removes it. Older releases ignore it."""
-    others = tuple(takewhile(lambda word: word != "env", node.site.launcher))
-    variable = ("env", f"RAFTD_MAX_FORMAT={disk_format}") if disk_format else ()
-    node.site = replace(node.site, launcher=others + variable)
+def test_a_node_that_rolls_back_too_late_stops(plan, old, programs, old_cluster):
+    """It was down at the upgrade, so its directory still admits the older binary, which then gets the new entries."""
+    cluster = old_cluster()
+    *others, late = cluster.nodes
+    for node in cluster.nodes:
+        hold(node, HELD_FORMAT)
+        cluster.restart(node, programs.raftd, HANG_SECONDS)
+    converse(late)
+    # By then it has announced its release.
+    wait_comparison(cluster)
+    late.stop(HANG_SECONDS)
+    for node in others:
+        hold(node, None)
+        node.stop(HANG_SECONDS)
+    cluster.start(others, HANG_SECONDS)
+    wait_format(others, NEWEST_FORMAT)
+    assert add_job(others[0]).status == 200
+    converse(others[0])
+
+    late.arguments[0] = str(old.raftd)
+    late.start()
+    assert late.wait_stopped(HANG_SECONDS) > 0 and "later release" in late.logged, late.last_words()
+    hold(late, None)
+    late.arguments[0] = str(programs.raftd)
+    cluster.start([late], HANG_SECONDS)
+    expect_conversation(cluster.nodes, 2)
+    wait_comparison(cluster)
 
 
 def status(node: Node) -> dict:
     return node.get("/raft/status").json()
 
 
-def expect_format(nodes: list[Node], disk_format: int, newest: int) -> None:
+def expect_held(nodes: list[Node]) -> None:
     for node in nodes:
         found = status(node)
-        assert (found["log_format"], bool(found["format_hold"])) == (disk_format, disk_format < newest), node.node_id
+        assert found["log_format"] == HELD_FORMAT and found["format_hold"], node.node_id
 
 
 def converse(node: Node) -> None:

@@ -1,7 +1,5 @@
 """A cluster is upgraded node by node under load. On the way, one node returns to the older binary."""
 
-import subprocess
-
 import pytest
 from testbed.cluster import Cluster
 from testbed.comparison import agreement
@@ -9,25 +7,21 @@ from testbed.forked_conversations import send
 from testbed.linearizability.load import Load
 from testbed.operator import Operator
 from testbed.purging import purge, remains
-from testbed.timings import HANG_SECONDS
 
 from .mixed_load import MixedLoad
 from .rolling import (
     CONTENTS,
     HEAP,
-    LAST_OLDER_FORMAT,
     LAST_RELEASE,
+    NEWEST_FORMAT,
     Plan,
     Restarts,
+    add_job,
     expect_rejected_directory,
     put_heap,
+    wait_format,
     write_conversations,
 )
-
-
-def five_seeds(release, name, marks):
-    return [pytest.param(Plan(release, seed=seed), id=f"{name}-{seed}", marks=marks) for seed in range(1, 6)]
-
 
 pytestmark = pytest.mark.parametrize(
     "plan",
@@ -38,8 +32,12 @@ pytestmark = pytest.mark.parametrize(
             id="release",
             marks=pytest.mark.nightly(job="release-upgrade", short=True),
         ),
-        *five_seeds(LAST_RELEASE, "full", pytest.mark.nightly(job="release-upgrade")),
-        *five_seeds(LAST_OLDER_FORMAT, "format", pytest.mark.nightly(job="format-upgrade")),
+        *(
+            pytest.param(
+                Plan(LAST_RELEASE, seed=seed), id=f"full-{seed}", marks=pytest.mark.nightly(job="release-upgrade")
+            )
+            for seed in range(1, 6)
+        ),
         pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="large-upgrade")),
     ],
 )
@@ -48,27 +46,24 @@ pytestmark = pytest.mark.parametrize(
 def test_a_rolling_upgrade_loses_nothing(plan, old, programs, old_cluster, cleanup):
     cluster = old_cluster()
     first, second, third = cluster.nodes
-    # Release 0.4 brought both contents and etcd's API.
-    are_contents_new = "putHeap" not in third.get("/openapi.json").text
     conversations = write_conversations(cluster, plan.megabytes)
     restarts = Restarts(cluster)
-    mixed = None if are_contents_new else cleanup.enter_context(MixedLoad(cluster, plan.seed))
-    if mixed:
-        mixed.wait_served("before the upgrade")
+    mixed = cleanup.enter_context(MixedLoad(cluster, plan.seed))
+    mixed.wait_served("before the upgrade")
 
     def restart(node, binaries):
         restarts.restart(node, binaries)
-        if mixed:
-            mixed.wait_served(f"after {node.node_id} restarted with {binaries.raftd}")
+        mixed.wait_served(f"after {node.node_id} restarted with {binaries.raftd}")
 
     with Load(cluster, cluster.nodes, clients=8, rate=400, seed=plan.seed) as load:
         for node, binaries in [(first, programs), (second, programs), (first, old), (first, programs)]:
             restart(node, binaries)
-        if are_contents_new:
-            response = put_heap(first)
-            assert response.status == 503 and "needs release" in response.text and third.node_id in response.text
+        if old != programs:
+            response = add_job(first)
+            assert (response.status, response.code) == (503, "upgrade_pending") and third.node_id in response.text
         restart(third, programs)
-        cluster.wait_for("an upload to be accepted", lambda: put_heap(first).status in (200, 201))
+        wait_format(cluster.nodes, NEWEST_FORMAT)
+        assert put_heap(first).status == 201
         if plan.megabytes:
             stream_reply(cluster)
             deleted = conversations.delete_some(first)
@@ -79,21 +74,17 @@ def test_a_rolling_upgrade_loses_nothing(plan, old, programs, old_cluster, clean
         if plan.megabytes:
             agreement(cluster, cluster.nodes)
             assert restarts.other_elections == 0
-    if mixed:
-        assert mixed.finish() == []
+    assert mixed.finish() == []
     assert load.verify() == []
     assert conversations.verify(cluster.nodes) == []
     assert [node.node_id for node in cluster.nodes if node.get(HEAP).body != CONTENTS] == []
-    if are_contents_new:
+    if old != programs:
         expect_rejected_directory(third, old)
 
 
 def stream_reply(cluster: Cluster) -> None:
-    """Waits until logs can be closed. Then every node must stream a bound writer's reply to its end."""
+    """Every node must stream a bound writer's reply to its end."""
     first = cluster.nodes[0]
-    with first.client(first.client_port, HANG_SECONDS) as client:
-        close = ("POST", "/v1/sessions/probe", b'{"close": true}', {"Content-Type": "application/json"})
-        cluster.wait_for("the new format", lambda: client.request(*close).status != 503, HANG_SECONDS)
     lease = f"reply;{send(first, 'PUT', '/v1/leases/reply', {'owner': 'upgrade', 'ttl': 600})['token']}"
     write = {"writer": True, "append": [{"data": "a token"}]}
     send(first, "POST", "/v1/sessions/reply", write, {"If-Lease": lease})
@@ -105,8 +96,6 @@ def stream_reply(cluster: Cluster) -> None:
 
 def test_a_cluster_with_tokens_completes_its_upgrade(plan, old, programs, tmp_path):
     """Members show each other no token."""
-    if b"--cluster-ca" not in subprocess.check_output([old.raftd, "--help"]):
-        pytest.skip("the older release has no tokens")
     ca = tmp_path / "ca.pem"
     Operator(programs.raftctl, ca).run("cert", "new", ca)
     flags = [*plan.flags, f"--cluster-ca={ca}", "--http-cert=auto"]
@@ -117,4 +106,5 @@ def test_a_cluster_with_tokens_completes_its_upgrade(plan, old, programs, tmp_pa
         operator.run("token", "create", "administrator", "--admin", "--endpoints", first.url)
         for node in cluster.nodes:
             cluster.restart(node, programs.raftd)
-        cluster.wait_for("an upload to be accepted", lambda: put_heap(first).status in (200, 201))
+        wait_format(cluster.nodes, NEWEST_FORMAT)
+        assert put_heap(first).status == 201

@@ -1,8 +1,8 @@
 """Usage: scripts/prove/released [--record VERSION]
 
-What a program of a released version asks, and what it has stored, works on: for each version in Tests/Released a node
-answers the recorded requests as that release did, and opens its data directory whole. Exit status 1 where it does not.
---record writes both, and a backup repository, with the binaries in RAFTD_BIN_DIR, which are those of that version.
+What a released version has stored still opens: for each version in Tests/Released, a node answers the recorded reads
+of its data directory as that release did. It also answers all requests of the last release. Exit status 1 otherwise.
+--record writes the responses, directory and backup repository with that version's binaries in RAFTD_BIN_DIR.
 The data is saved before the requests marked `is_last`, which are sent again after reopening it.
 """
 
@@ -40,7 +40,8 @@ def main() -> int:
     violations = []
     for version in (RELEASED / each for each in releases()):
         requests = json.loads((version / "requests.json").read_text())
-        violations += check(node(programs, folder / version.name / "fresh"), requests, version.name)
+        if version.name == list(releases())[-1]:
+            violations += check(node(programs, folder / version.name / "fresh"), requests, version.name)
         data = folder / version.name / "data"
         shutil.unpack_archive(version / "data.tar.xz", data)
         reads = [request for request in requests if request.get("is_last")]
