@@ -15,7 +15,7 @@
   path: /spec/template/spec/containers/0/env/-
   value: {name: RAFTD_HTTP_CERT, value: auto}
 
-# Keeps authentication enabled even if all volumes are lost. A variable, not a flag: release 0.7 ignores it.
+# Keeps authentication enabled even if all volumes are lost.
 - op: add
   path: /spec/template/spec/containers/0/env/-
   value: {name: RAFTD_REQUIRE_TOKENS, valueFrom: {secretKeyRef: {name: raftd-ca, key: require-tokens, optional: true}}}

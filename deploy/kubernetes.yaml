@@ -58,7 +58,6 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: DOMAIN, value: "raftd-peers.$(NAMESPACE).svc"}
-            # Variables, not flags: release 0.6 ignores them, so a rollback needs only the old image.
             - {name: RAFTD_AUTO_JOIN, value: "true"}
             - {name: RAFTD_REPLACE_AFTER, value: 1m}
             # The services' names, which the node serves and its certificate lists.

@@ -203,7 +203,7 @@ def test_the_operations_pages_show_real_output(machines, spawn, tmp_path, monkey
 
 @pytest.mark.extended
 def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, monkeypatch):
-    _, _, hold, status, finish = manual.blocks("docs/operations/upgrade.md")
+    _, hold, finish, _ = manual.blocks("docs/operations/upgrade.md")
 
     def restart_after(commands):
         """Gives the nodes the variables of the unit's drop-in files, as systemd does."""
@@ -215,6 +215,6 @@ def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, mo
             machines.start(timeout=60)
 
     restart_after(hold)
-    type_until_shown(tmp_path, status)
+    assert [node.status(timeout=60)["held_format"] for node in machines.nodes] == [9] * 3
     restart_after(finish)
-    eventually("format 9", lambda: all((node.status() or {}).get("log_format") == 9 for node in machines.nodes))
+    eventually("format 10", lambda: all((node.status() or {}).get("log_format") == 10 for node in machines.nodes))

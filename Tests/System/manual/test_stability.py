@@ -22,15 +22,11 @@ def ordered(versions: list[str]) -> list[str]:
 
 
 def test_the_tables_have_exactly_the_versions_of_the_jobs():
-    released = list(releases())
     pythons = ordered(find(r'"python=(3\.\d+)', "Tests/System/compatibility/interpreters.py"))
     pinned = dict(re.sub(r"\[.*]", "", pin).split("==") for pin in pins("dev"))
     suites = find(r'(?:bootstrap|FreshSystem)\(\w+, "(\w+)"', "Tests/System/packaging/*.py")
     oldest_swift = find(r"Swift version (\d+\.\d+)", "Tests/System/packaging/test_fresh_system.py")
     versions = {
-        "Stored data": [each for each in released if (RELEASED / each / "data.tar.xz").exists()],
-        "Rolling upgrade and rollback": find(r'LAST_\w+ = "(.+)"', "Tests/System/upgrades/rolling.py"),
-        "Released clients and their tests": released[-1:],
         "Debian on x86-64": [DEBIAN[each] for each in suites if each != "sid"],
         "Swift": oldest_swift + find(r"swift:([\d.]+)-", "deploy/container/Containerfile"),
         **{f"`{package}`": [oldest, pinned[package]] for package, (oldest, _) in TESTED.items()},
@@ -38,6 +34,13 @@ def test_the_tables_have_exactly_the_versions_of_the_jobs():
     expected = {name: ", ".join(ordered(each)) for name, each in versions.items()}
     expected["Python"] = f"{pythons[0]} to {pythons[-1]}"
     assert dict(find(r"(?m)^\| (.+) \| (\d.*) \|$", "docs/stability.md")) == expected
+
+
+def test_the_upgrade_tests_cover_the_releases_that_the_page_promises():
+    released = list(releases())
+    assert [each for each in released if not (RELEASED / each / "data.tar.xz").exists()] == []
+    assert find(r'LAST_RELEASE = "(.+)"', "Tests/System/upgrades/rolling.py") == released[-1:]
+    assert find(r"These steps upgrade (\S+) to", "docs/operations/upgrade.md") == released[-1:]
 
 
 def test_the_oldest_swift_of_the_readme_has_a_job():
