@@ -22,6 +22,10 @@ async def pieces() -> AsyncIterator[bytes]:
 
 WRONG: list[tuple[Callable[[Any], object], str]] = [
     (lambda c: c.get(1), "key must be a str, not int"),
+    (lambda c: c.get(b"k"), "key must be a str, not bytes"),
+    (lambda c: c.list(None), "prefix must be a str, not NoneType"),
+    (lambda c: c.put("k", "", expected_revision="1"), "expected_revision must be an int, or None, not str"),
+    (lambda c: c.heaps["h"].read(0, inf), "stop must be an int"),
     (lambda c: c.put("k", {"a": 1}), r"value must be bytes or a str \(.*json.dumps\), not dict"),
     (lambda c: c.put("k", 1), "value must be bytes or a str"),
     (lambda c: c.put("k", "", ttl=timedelta(1)), "ttl must be a number of seconds"),
@@ -69,28 +73,6 @@ WRONG: list[tuple[Callable[[Any], object], str]] = [
 def test_the_error_says_what_is_accepted(node: Node, call: Callable[[Any], object], message: str) -> None:
     with Client(node.url) as client, pytest.raises(TypeError, match=message):
         call(client)
-
-
-def test_what_worked_by_accident_still_works_with_a_warning(node: Node) -> None:
-    client: Any = Client(node.url)
-    with client:
-        revision = client.put("7/arguments", "")
-        with pytest.warns(DeprecationWarning, match="must be") as caught:
-            client.put(b"7/arguments", "new", expected_revision=str(revision), ttl="600")
-            assert [found.value for found in client.list(7)] == [b"new"]
-            assert client.get(b"missing") is None
-    assert [warning.filename for warning in caught] == [__file__] * 5
-
-
-def test_whole_floats_and_an_infinite_stop_work_with_a_warning(node: Node) -> None:
-    client: Any = Client(node.url)
-    with client, pytest.warns(DeprecationWarning, match="must be an int") as caught:
-        heap, log = client.heaps["floats"], client.session("floats")
-        heap.write(b"abc")
-        assert (heap.read(1, inf), heap.read(0, 2.0)) == (b"bc", b"ab")
-        assert [log.append("code", "heap", expected_index=index) for index in (0.0, 1.0)] == [0, 1]
-        assert log.fork("floats/fork", through=0.0).info().next_index == 1
-    assert len(caught) == 5
 
 
 def test_any_buffer_mapping_or_iterable_is_taken_whole(node: Node) -> None:

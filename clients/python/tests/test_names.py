@@ -5,13 +5,12 @@ import pickle
 import subprocess
 import sys
 from collections.abc import Iterator
-from importlib import import_module
 from pathlib import Path
 from types import ModuleType
 
 import pytest
 import raftd
-from raftd import KeyValue, Missing
+from raftd import KeyValue
 
 
 def public(module: object, names: list[str]) -> Iterator[tuple[str, object]]:
@@ -48,19 +47,6 @@ def test_a_value_can_be_read_as_text() -> None:
         _ = KeyValue("key", b"\xff", 7).text
 
 
-def check_former_module(name: str, package: ModuleType) -> None:
-    sys.modules.pop(f"raftd.{name}", None)
-    with pytest.warns(DeprecationWarning, match=f"raftd.{name} is not meant"):
-        module = import_module(f"raftd.{name}")
-    offered = vars(package)
-    assert any(value is offered.get(name) for name, value in vars(module).items() if inspect.isclass(value))
-
-
-@pytest.mark.parametrize("name", ["errors", "keys", "client", "async_watch"])
-def test_former_modules_can_still_be_imported(name: str) -> None:
-    check_former_module(name, raftd)
-
-
 @pytest.mark.parametrize(
     "error",
     [
@@ -73,13 +59,6 @@ def test_former_modules_can_still_be_imported(name: str) -> None:
 def test_an_error_can_leave_its_process(error: raftd.RaftdError) -> None:
     copy = pickle.loads(pickle.dumps(error))
     assert (type(copy), copy.args, vars(copy)) == (type(error), error.args, vars(error))
-
-
-def test_former_methods_still_work() -> None:
-    with pytest.warns(DeprecationWarning, match="Condition.members"):
-        assert Missing("key").members() == {"exists": False}
-    with pytest.warns(DeprecationWarning, match="Operation.result"):
-        assert raftd.Get("key").result(document={"get": None}) is None
 
 
 def test_the_checkpointer_says_what_it_needs(tmp_path: Path) -> None:

@@ -1,6 +1,5 @@
 """`purge()`, against real nodes and in virtual time."""
 
-import asyncio
 import json
 import pickle
 from contextlib import suppress
@@ -8,11 +7,10 @@ from uuid import uuid4
 
 import pytest
 import raftd
-from raftd import AsyncClient, Client, _cluster
+from raftd import Client, _cluster
 from raftd._attempts import Send
 from raftd._messages import Answer
 from raftd._purge import purge
-from servers import Request, Response, forward, serving
 from testbed.cluster import Cluster
 from testbed.node import Node
 from virtual import Clock, carry_out
@@ -47,19 +45,6 @@ def test_it_names_a_member_that_is_down_and_then_erases_everywhere(cluster: Clus
         assert not any(stores(node, marker) for node in cluster.nodes)
         with pytest.raises(raftd.OutcomeErased):
             client.transaction([], [raftd.Get("erased"), raftd.Put("seen", "")], idempotency_key="read")
-
-
-def test_an_older_server_is_named(node: Node) -> None:
-    def older(request: Request) -> Response:
-        request.path = request.path.replace("/purge", "/unknown")
-        return forward(request, node.url)
-
-    async def main(url: str) -> None:
-        async with AsyncClient(url) as client:
-            await client.purge()
-
-    with serving(older) as url, pytest.raises(raftd.InvalidRequest, match="needs release 0.6"):
-        asyncio.run(main(url))
 
 
 @pytest.mark.parametrize(("timeout", "pending"), [(40, ["n1", "n2"]), (600, ["n1"])])

@@ -13,7 +13,6 @@ import pytest
 from raftd import (
     AsyncClient,
     Client,
-    InvalidRequest,
     Message,
     RaftdError,
     Session,
@@ -145,7 +144,6 @@ def test_a_cancellation_discards_the_stage(node: Node, log: Session) -> None:
     ("flag", "fitting", "rejected", "message"),
     [
         ("--max-append-size=64KiB", ["x" * 30_000] * 9, [*MANY, "x" * 70_000], "max-append-size"),
-        ("--max-format=7", MANY[:1000], MANY, "need disk format 8. Nothing was changed"),
         ("--max-state-size=1MiB", MANY[:1001], ["x" * 2000] * 2000, "max-state-size"),
     ],
 )
@@ -160,12 +158,3 @@ def test_limits_of_a_cluster(
             assert data(log) == OLD
             log.replace(fitting)
             assert data(log) == fitting
-
-
-def test_a_server_without_the_route_is_told_apart_from_a_wrong_address(node: Node, log: Session) -> None:
-    def respond(request: Request) -> Response:
-        request.path = request.path.replace("/stage", "/unknown")
-        return forward(request, node.url)
-
-    with serving(respond) as url, Client(url) as client, pytest.raises(InvalidRequest, match="disk format 8"):
-        client.session(log.name).replace(MANY)

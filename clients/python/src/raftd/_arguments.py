@@ -1,15 +1,10 @@
 """The types of the arguments of public methods, by parameter name."""
 
 import os
-import warnings
 from collections.abc import Callable, Iterable, Mapping
-from decimal import Decimal
-from math import inf
 from numbers import Integral, Real
-from pathlib import PurePath
 from types import NoneType, UnionType
 from typing import Any, NamedTuple, TypeVar
-from uuid import UUID
 
 from ._lease import Claim, Lease
 
@@ -19,24 +14,14 @@ T = TypeVar("T")
 class _Rule(NamedTuple):
     description: str
     accepted: tuple[Any, ...]
-    tolerated: tuple[Any, ...] = ()
-    """Types that released programs may pass, since they happen to work. They get a warning."""
-    tolerated_floats: Callable[[float], bool] = lambda _: False
 
     @property
     def or_none(self) -> "_Rule":
         return self._replace(description=f"{self.description}, or None", accepted=(NoneType, *self.accepted))
 
-    def tolerates(self, value: object) -> bool:
-        return isinstance(value, self.tolerated) or (isinstance(value, float) and self.tolerated_floats(value))
-
 
 _TEXT = _Rule("a str", (str,))
-_NAME = _Rule("a str", (str,), (bytes, bytearray))
-_FILTER = _Rule("a str", (str,), (bytes, int, UUID, PurePath, NoneType))
 _INTEGER = _Rule("an int", (int, Integral))
-_IN_URL = _INTEGER._replace(tolerated=(str, Decimal))
-_IN_JSON = _INTEGER._replace(tolerated_floats=float.is_integer)
 _SECONDS = _Rule("a number of seconds (int or float)", (int, float, Real))
 _MAPPING = _Rule("a dict", (Mapping,))
 
@@ -44,28 +29,20 @@ _RULES = {
     **dict.fromkeys(["code", "output_heap", "to", "transaction_key", "session_prefix", "session_id", "title"], _TEXT),
     **dict.fromkeys(["input_heap", "output_fs", "expected_head", "owner", "idempotency_key", "id"], _TEXT.or_none),
     **dict.fromkeys(["session", "reason", "last_event_id"], _TEXT.or_none),
-    **dict.fromkeys(["key", "name"], _NAME),
-    "text": _TEXT,
-    **dict.fromkeys(["content_type", "after"], _NAME.or_none),
-    **dict.fromkeys(["keys", "sessions", "heaps", "contains"], _FILTER.or_none),
-    **dict.fromkeys(["start", "revision", "limit"], _INTEGER),
-    **dict.fromkeys(["truncate", "if_revision", "last"], _INTEGER.or_none),
-    **dict.fromkeys(["expected_index", "through"], _IN_JSON.or_none),
-    **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),
-    **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
+    **dict.fromkeys(["key", "name", "text", "prefix", "lease_value"], _TEXT),
+    **dict.fromkeys(["content_type", "after", "keys", "sessions", "heaps", "contains"], _TEXT.or_none),
+    **dict.fromkeys(["start", "revision", "limit", "before"], _INTEGER),
+    **dict.fromkeys(["truncate", "if_revision", "last", "expected_index", "through", "stop"], _INTEGER.or_none),
+    **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _INTEGER.or_none),
+    **dict.fromkeys(["limit_per_page", "after_token"], _INTEGER.or_none),
     **dict.fromkeys(["timeout", "wait", "lease_ttl", "writer_lease_ttl", "interval", "log_ttl", "duration"], _SECONDS),
     **dict.fromkeys(["if_exists", "state", "take_over", "close", "expand", "keep_partial"], _Rule("a bool", (bool,))),
     **dict.fromkeys(["queue_name", "job_prefix"], _TEXT),
     **dict.fromkeys(["concurrency", "attempts"], _INTEGER),
     **dict.fromkeys(["delay", "backoff", "grace"], _SECONDS),
     "handler": _Rule("a function", (Callable,)),
-    "stop": _INTEGER._replace(tolerated_floats=lambda stop: stop == inf or stop.is_integer()).or_none,
-    "session_ttl": _SECONDS.or_none,
+    **dict.fromkeys(["ttl", "session_ttl"], _SECONDS.or_none),
     "set": _MAPPING.or_none,
-    "prefix": _FILTER,
-    "before": _IN_URL,
-    "lease_value": _TEXT._replace(tolerated=(NoneType,)),
-    "ttl": _SECONDS._replace(tolerated=(str, Decimal)).or_none,
     "value": _Rule(
         "bytes or a str (serialize other values, for example with json.dumps)", (bytes, str, bytearray, memoryview)
     ),
@@ -78,7 +55,7 @@ _RULES = {
     "token": _Rule(
         "a str, the Path of a file, a function that returns a str, or None", (str, os.PathLike, Callable, NoneType)
     ),
-    "authority": _Rule("the path of a PEM file, or None", (str, os.PathLike, NoneType), (bytes,)),
+    "authority": _Rule("the path of a PEM file, or None", (str, os.PathLike, NoneType)),
 }
 _PARAMETERS = {
     "lease_value": "value",
@@ -98,12 +75,8 @@ def check(**arguments: object) -> None:
     """Raises TypeError. Messages never show a value, which may be a secret."""
     for name, value in arguments.items():
         rule = _RULES[name]
-        if isinstance(value, rule.accepted):
-            continue
-        error = _wrong(_PARAMETERS.get(name, name), rule.description, value)
-        if not rule.tolerates(value):
-            raise error
-        warnings.warn(str(error), DeprecationWarning, stacklevel=3)
+        if not isinstance(value, rule.accepted):
+            raise _wrong(_PARAMETERS.get(name, name), rule.description, value)
 
 
 def list_of(name: str, items: Iterable[T], kind: type | UnionType, description: str) -> list[T]:

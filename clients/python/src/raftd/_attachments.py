@@ -22,7 +22,7 @@ WITH_STATE = {"detail": "true", "state": "true"}
 
 
 def visible_names(prefix: str, order: Order) -> Call[Page[str]]:
-    if ATTACHED in str(prefix):
+    if ATTACHED in prefix:
         return sessions.names(prefix, order=order)
     return _listing(prefix, order, {}, lambda log, is_attached: [] if is_attached else [log["name"]])
 
@@ -31,7 +31,7 @@ def visible_details(prefix: str, order: Order, state: bool) -> Call[Page[Session
     def select(log: Log, is_attached: bool) -> list[SessionInfo]:
         return [] if is_attached else [sessions.info_of(log["name"], log if state else log | {"state": None})]
 
-    if ATTACHED in str(prefix):
+    if ATTACHED in prefix:
         return sessions.details(prefix, order, state, with_attached=True)
     return _listing(prefix, order, WITH_STATE if state else {"detail": "true"}, select)
 

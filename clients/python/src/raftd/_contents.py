@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import sha256
-from math import inf
 from typing import Any
 
 from ._encodings import encoding_of
@@ -128,7 +127,7 @@ class Download:
             raise ValueError(f"start is {start} and stop is {stop}: they must satisfy 0 <= start <= stop")
         self._heap = heap
         self._offset = start
-        self._stop = None if stop is None or stop == inf else int(stop)
+        self._stop = None if stop is None else int(stop)
         self._revision: int | None = None
         self._hashed = sha256() if start == 0 else None
 

@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from numbers import Integral
 from typing import Any
 
-from ._addresses import is_unknown_route
-from ._errors import InvalidRequest, RaftdError, Stopped
+from ._errors import RaftdError, Stopped
 from ._json import loads
 from ._messages import Answer, Call, Request, query, thing
 from ._queues import Lane
@@ -15,8 +14,6 @@ from ._refusals import refusal
 from ._session_views import SessionContents
 from ._sessions import Closure, Entry, entry_of, path_of
 from ._sse import Parser
-
-UNSUPPORTED = "following a log needs release 0.6 of the server"
 
 _OFFSET = re.compile(r"[0-9a-f]{16}(_[0-9a-f]{16}){2}")
 _NO_STEP = {"input_heap": None, "output_heap": "", "output_fs": None, "code": ""}
@@ -110,9 +107,6 @@ class Following:
 
     def _take_failure(self, answer: Answer) -> None:
         self.has_ended = True
-        if is_unknown_route(answer):
-            self._failure = InvalidRequest(f"{self._request.subject}: {UNSUPPORTED}. Upgrade the cluster.")
-            return
         may_appear = answer.status == 404 and self._position.get("offset") in ("-1", "now")
         if may_appear:
             # Every entry of a log that appears later is after "now".

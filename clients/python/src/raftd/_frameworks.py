@@ -2,7 +2,7 @@
 
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from importlib import metadata
 from types import FrameType
 
@@ -11,8 +11,8 @@ from ._errors import RaftdError
 TESTED = {
     "claude-agent-sdk": ("0.2.205", "0.2.205"),
     "google-adk": ("2.17.1", "2.17.1"),
-    "langgraph": ("1.0.1", "1.3.6"),
-    "langgraph-checkpoint": ("3.0.0", "4.4.2"),
+    "langgraph": ("1.3.1", "1.3.6"),
+    "langgraph-checkpoint": ("4.4.0", "4.4.2"),
     "openai-agents": ("0.28.0", "0.30.0"),
 }
 
@@ -28,10 +28,13 @@ def module_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__"))
 
 
-def is_tested(package: str) -> bool:
-    versions = (*TESTED[package], _installed(package))
-    oldest, newest, installed = ([*map(int, re.findall(r"\d+", each))] for each in versions)
-    return oldest <= installed <= newest
+def check_minimums(extra: str, minimums: Mapping[str, tuple[int, ...]]) -> None:
+    """Raises ImportError for a package that is too old, as it can be if raftd was installed without the extra."""
+    for package, minimum in minimums.items():
+        installed = _installed(package)
+        if (0,) < tuple(map(int, re.findall(r"\d+", installed))) < minimum:
+            wanted = ".".join(map(str, minimum))
+            raise ImportError(f"raftd needs {package} {wanted} or later, not {installed}: pip install 'raftd[{extra}]'")
 
 
 def _installed(package: str) -> str:

@@ -11,7 +11,6 @@ from typing import TypeVar
 
 from ._clock import now
 from ._errors import LeaseLost
-from ._former import former
 from ._messages import Answer, Call, segment
 
 T = TypeVar("T")
@@ -27,8 +26,6 @@ class Claim(ABC):
     @abstractmethod
     def _condition(self, call: Call[T]) -> AbstractContextManager[Call[T]]:
         """The write with the lease as its condition, while it is carried out."""
-
-    condition = former("Claim.condition", "_condition")
 
 
 class Lease(Claim):
@@ -170,11 +167,6 @@ class Lease(Claim):
         with self._lock:
             self._reason = reason
             self._end = 0.0
-
-    last_condition = former("Lease.last_condition", "_last_condition")
-    was_renewed = former("Lease.was_renewed", "_was_renewed")
-    was_refused = former("Lease.was_refused", "_was_refused")
-    pause = property(former("Lease.pause", "_pause"))
 
 
 def _handed_over(name: str, token: int, ttl: float) -> Lease:

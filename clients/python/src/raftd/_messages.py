@@ -76,7 +76,7 @@ class Answer:
 
     @property
     def store_revision(self) -> int | None:
-        """The revision of the state from which a session or heap was read. None from a server before 0.6."""
+        """The revision of the state from which a session or heap was read."""
         text = self.headers.get("raftd-revision", "")
         return int(text) if text.isdecimal() else None
 
@@ -176,7 +176,7 @@ def thing(kind: str, name: str) -> tuple[str, bytes]:
 
 def segment(name: str) -> str:
     """A key or a name as one part of a path. Nobody on the way may take it for a relative path."""
-    if isinstance(name, str) and _PLAIN_NAME.fullmatch(name):
+    if _PLAIN_NAME.fullmatch(name):
         # `replace` returns a plain str, which would change the path under which a member of a str Enum is stored.
         return name.replace("/", "%2F") if "/" in name else name
     return quote(name, safe="").replace(".", "%2E") if name in (".", "..") else quote(name, safe="")

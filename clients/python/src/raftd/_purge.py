@@ -2,10 +2,9 @@
 
 from dataclasses import dataclass
 
-from ._addresses import is_unknown_route
 from ._attempts import Attempts, Wait
 from ._cluster import Cluster
-from ._errors import InvalidRequest, RaftdError, Unavailable
+from ._errors import RaftdError, Unavailable
 from ._messages import Answer, Call, Request, query
 
 POLL_SECONDS = 0.5
@@ -55,12 +54,7 @@ def _problem(member: PurgeMember) -> str:
 
 
 def _start() -> Call[int]:
-    def read(answer: Answer) -> int:
-        if is_unknown_route(answer):
-            raise InvalidRequest("purge: it needs release 0.6 of the server. Nothing was erased: upgrade the cluster.")
-        return int(answer.json()["index"])
-
-    return Call(Request("purge", "POST", "/v1/purge"), read, accepts=is_unknown_route, needs_key=False)
+    return Call(Request("purge", "POST", "/v1/purge"), lambda answer: int(answer.json()["index"]), needs_key=False)
 
 
 def _progress(index: int) -> Call[tuple[bool, list[PurgeMember]]]:

@@ -38,9 +38,7 @@ def page(
         ]
         return found, document["next"]
 
-    # Nodes before release 0.8 reject the parameter.
-    mode = None if match == "substring" else match
-    path = "/v1/search" + query(text=text, prefix=prefix, match=mode, limit=limit, start_after=after)
+    path = "/v1/search" + query(text=text, prefix=prefix, match=match, limit=limit, start_after=after)
     return Call(Request(f"search sessions {prefix}*", "GET", path), read)
 
 

@@ -24,7 +24,7 @@ class SessionContents:
     """The revision at which the log was created or last truncated."""
     next_index: int
     store_revision: int | None = field(default=None, compare=False)
-    """The store's revision at the read: watch from it plus 1 to miss no change. None from a server before 0.6."""
+    """The store's revision at the read: watch from it plus 1 to miss no change."""
 
 
 @dataclass(frozen=True)

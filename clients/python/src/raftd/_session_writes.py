@@ -166,9 +166,7 @@ def changed(subject: str, revision: int | None) -> SessionChanged:
     return SessionChanged(f"{subject}: the log {problem}. Nothing was changed: read it again.", revision=revision)
 
 
-def conditional(
-    request: Request, read: Callable[[Answer], T], accepts: Callable[[Answer], bool] = lambda _: False
-) -> Call[T]:
+def conditional(request: Request, read: Callable[[Answer], T]) -> Call[T]:
     """A call whose failed condition raises SessionChanged or StaleStage."""
 
     def read_checked(answer: Answer) -> T:
@@ -178,7 +176,7 @@ def conditional(
             raise changed(request.subject, answer.error["revision"])
         raise StaleStage(f"{request.subject}: {answer.error['error']}")
 
-    return Call(request, read_checked, accepts=lambda answer: _is_mismatch(answer) or accepts(answer))
+    return Call(request, read_checked, accepts=_is_mismatch)
 
 
 def _is_mismatch(answer: Answer) -> bool:

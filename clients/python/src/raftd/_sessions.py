@@ -84,7 +84,7 @@ class SessionInfo:
     forked_from: Origin | None
     name: str = field(default="", compare=False)
     revision: int | None = field(default=None, compare=False)
-    """The revision of the log's last change. A server before 0.5 leaves this and the following fields None."""
+    """The revision of the log's last change."""
     epoch: int | None = field(default=None, compare=False)
     """The revision at which the log was created or last truncated."""
     changed_at: datetime | None = field(default=None, compare=False)
@@ -97,7 +97,7 @@ class SessionInfo:
     """None while the log is open."""
     writer: WriterInfo | None = field(default=None, compare=False)
     size: int | None = field(default=None, compare=False)
-    """In bytes. None from a server before 0.6."""
+    """In bytes."""
 
 
 def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
@@ -111,7 +111,7 @@ def details(
     """For an adapter's prefix, under which the name alone identifies an attachment."""
 
     def listed(log: dict[str, Any]) -> SessionInfo | None:
-        is_listed = with_attached or not has_attachment_name(log["name"]) or ATTACHED in str(prefix)
+        is_listed = with_attached or not has_attachment_name(log["name"]) or ATTACHED in prefix
         return info_of(log["name"], log) if is_listed else None
 
     request = listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None)

@@ -6,7 +6,7 @@ from typing import TypeVar
 from uuid import uuid4
 
 from ._errors import InvalidRequest
-from ._messages import Answer, Call, Request, query
+from ._messages import Call, Request, query
 from ._session_writes import MAX_ENTRIES, Message, conditional, encoded
 from ._sessions import path_of
 
@@ -18,10 +18,6 @@ DISCARD_SECONDS = 0.5
 """A stage that is not discarded in this time expires by itself."""
 
 
-class StagingUnsupported(InvalidRequest):
-    """The entries exceed one write, and the cluster's disk format has no stages."""
-
-
 @dataclass(frozen=True)
 class Stage:
     session: str
@@ -31,23 +27,15 @@ class Stage:
     def add(self, offset: int, entries: Sequence[bytes]) -> Call[None]:
         """`offset` is the number of entries staged so far."""
         subject = f"write to session {self.session}"
-
-        def read(answer: Answer) -> None:
-            if _is_unsupported(answer):
-                raise StagingUnsupported(
-                    f"{subject}: more than {MAX_ENTRIES:,} entries or --max-append-size bytes need disk format 8. "
-                    "Nothing was changed: finish the upgrade to release 0.6, or write less."
-                )
-
         members = self.id.encode(), self.first_index, offset, b",".join(entries)
         body = b'{"id":"%b","first_index":%d,"offset":%d,"append":[%b]}' % members
         request = Request(subject, "POST", f"{path_of(self.session)}/stage", {"Content-Type": "application/json"}, body)
-        return conditional(request, read, _is_unsupported)
+        return conditional(request, lambda _: None)
 
     def discard(self) -> Call[None]:
         path = f"{path_of(self.session)}/stage{query(id=self.id)}"
         request = Request(f"discard a stage of session {self.session}", "DELETE", path)
-        return Call(request, lambda _: None, time_limit=DISCARD_SECONDS, accepts=_is_unsupported)
+        return Call(request, lambda _: None, time_limit=DISCARD_SECONDS)
 
 
 def parts(messages: Iterable[Message]) -> Iterator[list[bytes]]:
@@ -72,9 +60,3 @@ def batched(sized: Iterable[tuple[T, int]], limit: float) -> Iterator[list[T]]:
 
 def is_too_large(error: InvalidRequest) -> bool:
     return error.code in ("too_large", "value_too_large")
-
-
-def _is_unsupported(answer: Answer) -> bool:
-    if answer.status == 503:
-        return any(reason in answer.error["error"] for reason in ("needs disk format", "needs release"))
-    return answer.status in (404, 405)

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._arguments import check
-from ._former import former
 from ._keys import KeyValue
 from ._messages import Answer, Call, json_request, value_members, value_of
 
@@ -23,8 +22,6 @@ class Condition(ABC):
     @abstractmethod
     def _members(self) -> dict[str, Any]:
         """What stands beside the key in the request."""
-
-    members = former("Condition.members", "_members")
 
 
 class Exists(Condition):
@@ -77,10 +74,6 @@ class Operation(ABC):
     @abstractmethod
     def _result(self, document: dict[str, Any]) -> KeyValue | bool | None:
         """Its result in the answer."""
-
-    document = former("Operation.document", "_document")
-
-    result = former("Operation.result", "_result")
 
 
 @dataclass(frozen=True)

@@ -237,7 +237,7 @@ async def test_a_run_that_has_failed_cannot_replace_newer_memories(node):
         assert await found(memory, "tea") == ["tea"]
 
 
-@pytest.mark.parametrize("release", ["0.9", "0.10", None])
+@pytest.mark.parametrize("release", ["0.11", None])
 @in_loop
 async def test_a_release_hides_and_erases_memories_with_its_token_rules(closed, release):
     package = released(release) if release else import_module("raftd")

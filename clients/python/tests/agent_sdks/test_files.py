@@ -9,7 +9,6 @@ import pytest
 from google.adk.errors.input_validation_error import InputValidationError
 from google.genai.types import FileData, Part
 from langgraph.store.base import PutOp
-from langgraph_saver.releases import released
 from raftd import AsyncClient, Client, Forbidden, InvalidRequest, Unavailable
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdStore
@@ -210,21 +209,6 @@ async def test_erasure_needs_the_rules_for_artifacts_only_if_there_are_some(clos
             await ARTIFACTS.erase(limited, "ada")
         await ARTIFACTS.erase(owner, "ada")
         assert await heaps(owner) == []
-
-
-def test_release_0_9_reads_small_items_and_rejects_large_ones(url):
-    old = released("0.9")
-    with Client(url, timeout=50) as client, old.Client(url, timeout=50) as old_client:
-        store, old_store = RaftdStore(client), old.langgraph.RaftdStore(old_client)
-        store.put(("ada",), "large", {"data": LARGE})
-        store.put(("ada",), "small", {"data": b"1"})
-        assert old_store.get(("ada",), "small") == store.get(("ada",), "small")
-        for method, *arguments in [(old_store.get, "large"), (old_store.search,), (old_store.put, "large", {})]:
-            with pytest.raises(TypeError, match="upgrade the raftd client"):
-                method(("ada",), *arguments)
-        old_store.delete(("ada",), "large")
-        store.sweep_ttl()
-        assert not list(client.heaps.list())
 
 
 @pytest.mark.ci

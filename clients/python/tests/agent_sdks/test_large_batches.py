@@ -10,7 +10,6 @@ from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
 from servers import forward, serving
-from testbed.cluster import Cluster
 from testbed.proxy import HTTPProxy
 from virtual import hastened
 
@@ -20,13 +19,6 @@ from .test_openai_wrappers import HISTORY, STACKS, automatically, compacting, ma
 MANY = [{"role": "user", "content": str(number)} for number in range(2500)]
 TRANSCRIPT = [{"type": "user", "number": number} for number in range(2500)]
 KEY = {"project_key": "shop", "session_id": "chat"}
-
-
-@pytest.fixture(scope="module")
-def older(programs, tmp_path_factory):
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("older"), ["--max-format=7"], count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0]
 
 
 def after_each_part(node, action):
@@ -49,18 +41,6 @@ async def test_a_compaction_succeeds_while_the_title_changes(node, compact, stac
             await session.add_items(HISTORY)
             await compact(session)
             assert await session.get_items() == MANY and log.info().state
-
-
-@pytest.mark.parametrize("stack", STACKS)
-@in_loop
-async def test_before_format_8_a_compaction_leaves_the_history_intact(older, stack):
-    async with AsyncClient(older.url, timeout=50) as client:
-        session = STACKS[stack](RaftdSession(client, str(uuid4())), MANY)
-        for _ in range(2):
-            await session.add_items(MANY[:600])
-        with pytest.raises(InvalidRequest, match="1,000 entries .* disk format 8"):
-            await manually(session)
-        assert await session.get_items() == MANY[:600] * 2
 
 
 @pytest.mark.parametrize("compact", [automatically, manually])
@@ -97,20 +77,19 @@ async def test_retried_items_are_stored_once(node, passed, stored):
 
 
 @in_loop
-async def test_an_interrupted_fork_leaves_a_part_only_before_format_8(node, older):
-    for server, stored in [(node, None), (older, TRANSCRIPT[:2000])]:
-        with HTTPProxy(server.client_port) as proxy:
-            async with hastened(AsyncClient(proxy.url)) as client:
-                store = RaftdSessionStore(client, prefix=f"{uuid4()}/")
-                with pytest.raises(InvalidRequest, match="max-append-size"):
-                    await store.append(KEY, [*TRANSCRIPT, {"type": "x" * 9_000_000}])
-                proxy.to_pass, proxy.to_lose = 1, inf
-                with pytest.raises(Unavailable):
-                    await store.append(KEY, TRANSCRIPT)
-                proxy.to_lose = 0
-                assert await store.load(KEY) == stored
+async def test_an_interrupted_fork_leaves_nothing(node):
+    with HTTPProxy(node.client_port) as proxy:
+        async with hastened(AsyncClient(proxy.url)) as client:
+            store = RaftdSessionStore(client, prefix=f"{uuid4()}/")
+            with pytest.raises(InvalidRequest, match="max-append-size"):
+                await store.append(KEY, [*TRANSCRIPT, {"type": "x" * 9_000_000}])
+            proxy.to_pass, proxy.to_lose = 1, inf
+            with pytest.raises(Unavailable):
                 await store.append(KEY, TRANSCRIPT)
-                assert await store.load(KEY) == TRANSCRIPT
+            proxy.to_lose = 0
+            assert await store.load(KEY) is None
+            await store.append(KEY, TRANSCRIPT)
+            assert await store.load(KEY) == TRANSCRIPT
 
 
 @in_loop

@@ -38,7 +38,7 @@ class PythonCaller:
             f"{owner.removeprefix('Async')}.{name}"
             for owner, exported in getmembers(raftd, isclass)
             for name, method in getmembers(exported, isfunction)
-            if not name.startswith("_") and method.__module__ != "raftd._former"
+            if not name.startswith("_")
             for each in signature(method).parameters.values()
             if each.kind == Parameter.VAR_KEYWORD or (each.name in conditions and each.default is not Parameter.empty)
         }

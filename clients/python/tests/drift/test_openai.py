@@ -1,20 +1,13 @@
 """The private names of the OpenAI Agents SDK, and the order in which its runner reports events."""
 
-import asyncio
 from dataclasses import replace
-from itertools import product
-from uuid import uuid4
 
 import pytest
 from agent_sdks.test_approvals import Shop
 from agent_sdks.test_openai_replies import Desk
 from agent_sdks.test_replies import with_node
-from agents import Agent, RunHooks, Runner, function_tool
-from agents.extensions.memory import EncryptedSession
-from agents.testing import ScriptedModel, assistant_message, function_call
+from agents import RunHooks
 from raftd import RaftdError
-from raftd._frameworks import TESTED
-from raftd.openai_agents import RaftdSession
 from raftd.openai_agents._attempt import Attempt
 
 from .adapters import Adapter
@@ -141,87 +134,4 @@ def test_a_pause_that_is_not_evident_during_its_write_is_stored(node, blind, mon
         assert shop.mails == 1 and len(await shop.session.get_items()) == 4
 
     monkeypatch.setattr(f"raftd.openai_agents._attempt.{blind}", lambda _: set())
-    with_node(node, test)
-
-
-@pytest.fixture
-def untested(monkeypatch):
-    monkeypatch.setitem(TESTED, "openai-agents", ("0.1.0", "0.2.0"))
-    monkeypatch.setattr("raftd.openai_agents._callers._results", {})
-
-
-def test_another_version_number_alone_rejects_no_call(node, untested):
-    async def test(client):
-        output = {"type": "function_call_output", "call_id": "1", "output": "imported"}
-        for limit, count in product([None, 1, 2, 3], [1, 2]):
-            store = RaftdSession(client, str(uuid4()))
-            session = EncryptedSession("chat", store, "a key")
-            agent = Agent(name="clerk", model=ScriptedModel([[assistant_message("Hello")]]))
-            questions = [{"role": "user", "content": f"Hi {each}"} for each in range(count)]
-            await Runner.run(agent, questions, session=session, run_config={"session_settings": {"limit": limit}})
-            assert "payload" in await asyncio.create_task(store.pop_item())
-            assert await session.get_items() == questions
-        await asyncio.create_task(store.add_items([output]))
-        assert await store.get_items(1) == [output]
-
-    with_node(node, test)
-
-
-@pytest.fixture(params=["renamed", "in another task"])
-def hidden_caller(request, monkeypatch, untested):
-    """An untested release whose frames the store does not recognize."""
-    if request.param == "renamed":
-        monkeypatch.setattr("raftd.openai_agents._internals.ENCRYPTION", "moved")
-        monkeypatch.setattr("raftd.openai_agents._internals.is_resumed_run", lambda: False)
-        return RaftdSession
-
-    class Detached(RaftdSession):
-        async def add_items(self, items):
-            await asyncio.create_task(super().add_items(items))
-
-        async def pop_item(self):
-            return await asyncio.create_task(super().pop_item())
-
-    return Detached
-
-
-def test_a_pop_whose_key_is_unknown_removes_nothing(node, hidden_caller):
-    async def test(client):
-        store = hidden_caller(client, chat := str(uuid4()))
-        await EncryptedSession(chat, store, "a key").add_items([{"role": "user", "content": "Hi"}])
-        with pytest.raises(RaftdError, check=is_unsupported):
-            await EncryptedSession(chat, store, "a wrong key").pop_item()
-        assert "payload" in await RaftdSession(client, chat).pop_item()
-
-    with_node(node, test)
-
-
-@pytest.mark.parametrize("is_encrypted", [False, True])
-def test_an_unrecognized_resume_does_not_revive_a_conversation(node, hidden_caller, is_encrypted):
-    @function_tool(needs_approval=True)
-    def refund() -> str:
-        return "Refunded."
-
-    async def test(client):
-        def session():
-            store = hidden_caller(client, stored.session_id)
-            return EncryptedSession("chat", store, "a key") if is_encrypted else store
-
-        async def approved():
-            state = (await Runner.run(agent, "Refund it.", session=session())).to_state()
-            state.approve(state.get_interruptions()[0])
-            return state
-
-        stored = RaftdSession(client, str(uuid4()))
-        first, second = ([function_call("refund", {}, call_id=id)] for id in "12")
-        agent = Agent(name="clerk", model=ScriptedModel([first, [assistant_message("Done.")], second]), tools=[refund])
-        await Runner.run(agent, await approved(), session=session())
-        assert len(await stored.get_items()) == 4
-        state = await approved()
-        await stored.clear_session()
-        with pytest.raises(RaftdError, check=is_unsupported):
-            await Runner.run(agent, state, session=session())
-        assert await stored.get_items() == []
-        await stored.add_items([{"type": "function_call_output", "call_id": "2", "output": "by the application"}])
-
     with_node(node, test)

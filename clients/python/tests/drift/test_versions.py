@@ -35,10 +35,19 @@ def test_the_tested_releases_are_the_declared_and_the_pinned_ones():
     pinned = {Requirement(each).name: each.partition("==")[2] for each in pins("dev")}
     assert {name: pinned[name] for name in TESTED} == {name: newest for name, (_, newest) in TESTED.items()}
     extras = tomllib.loads((TESTS.parent / "pyproject.toml").read_text())["project"]["optional-dependencies"]
-    for requirements in extras.values():
-        (requirement,) = (each for each in requirements if not each.startswith("numpy>="))
-        name, minimum = re.fullmatch(r"([\w-]+)>=([\d.]+)", requirement).groups()
-        assert f"{TESTED[name][0]}.".startswith(f"{minimum}.")
+    minimums = dict(each.split(">=") for requirements in extras.values() for each in requirements)
+    for name, (oldest, _) in TESTED.items():
+        assert f"{oldest}.".startswith(f"{minimums[name]}.")
+
+
+@pytest.mark.parametrize("package", ["langgraph", "langgraph-checkpoint", "pydantic"])
+def test_a_package_below_its_minimum_fails_the_import(package, tmp_path):
+    (folder := tmp_path / f"{package.replace('-', '_')}-1.2.25.dist-info").mkdir()
+    (folder / "METADATA").write_text(f"Name: {package}\nVersion: 1.2.25\n")
+    command = [sys.executable, "-c", f"import sys; sys.path.insert(0, {str(tmp_path)!r}); import raftd.langgraph"]
+    printed = subprocess.run(command, stderr=subprocess.PIPE, text=True).stderr
+    minimum = re.search(rf"needs {package} (\S+) or later, not 1.2.25: pip install", printed)[1]
+    assert f'"{package}>={minimum}"' in (TESTS.parent / "pyproject.toml").read_text()
 
 
 @pytest.mark.nightly(job="framework-versions")
@@ -52,9 +61,6 @@ def test_an_adapter(adapter, release, tmp_path):
     # A second step, so that no pin holds the framework back.
     wanted = [f"{name}=={TESTED[name][0]}" if release == "oldest" else name for name in packages]
     wanted += ["langchain", "langgraph-checkpoint-sqlite"] if adapter == "langgraph" else []
-    if (adapter, release) == ("langgraph", "oldest"):
-        # LangGraph allows later ones, which fail to import with it.
-        wanted.append(f"langgraph-prebuilt=={TESTED['langgraph'][0]}")
     uv("pip", "install", "--python", python, *wanted, *(["--upgrade"] if release == "newest" else []))
     version = "import importlib.metadata as m, sys; print({name: m.version(name) for name in sys.argv[1:]})"
     subprocess.run([python, "-c", version, *packages], check=True)

@@ -17,13 +17,10 @@ from langchain_core.tools import StructuredTool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, Send, interrupt
-from langgraph.version import __version__
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
 from replies import LONG
 
 DIRECT = "direct answer"
-IS_1_0 = __version__.startswith("1.0.")
-"""With any saver, it duplicates an input that START passes to a Send, and repeats a subgraph's whole last step."""
 
 
 def question_in(messages):
@@ -119,8 +116,6 @@ class Graph:
         kinds = ["plain", "plain", "plain", "agent", "model", "asks", "asks twice"]
         rounds = [random.choices(kinds, k=random.choice([1, 1, 2])) for _ in range(random.choice([1, 1, 1, 2]))]
         self.may_pause |= bool(gate)
-        if IS_1_0 and not is_root:
-            rounds = [each[:1] for each in rounds]
         if is_root and self.chance(0.25):
             rounds[-1] = ["direct"]
             self.has_results = True
@@ -183,10 +178,7 @@ class Graph:
             return builder.add_edge(START, "a").compile()
         builder.add_node("b", self.node())
         if shape == "send":
-            source = "first" if IS_1_0 else START
-            if IS_1_0:
-                builder.add_node(source, lambda _: None).add_edge(START, source)
-            return builder.add_conditional_edges(source, lambda state: [Send(each, state) for each in "ab"]).compile()
+            return builder.add_conditional_edges(START, lambda state: [Send(each, state) for each in "ab"]).compile()
         return builder.add_edge(START, "a").add_edge("a" if shape == "sequence" else START, "b").compile()
 
 
@@ -202,19 +194,14 @@ class GraphChat(Chat):
         self.app = self.graph.compiled.copy({"checkpointer": self.saver})
         self.config = {"configurable": {"thread_id": self.name}}
         self.seen, self.answered = set(), set()
-        self.said_since_question = set()
 
     def replies(self):
         return thread_replies(self.client, self.name)
 
-    async def all_messages(self, omits_last_steps=False):
+    async def all_messages(self):
         """Of every checkpoint and finished task, in any subgraph."""
         found = []
-        namespaces = {""}
         async for saved in self.saver.alist(self.config):
-            if omits_last_steps and (namespace := saved.config["configurable"]["checkpoint_ns"]) not in namespaces:
-                namespaces.add(namespace)
-                continue
             found += [each for _, channel, value in saved.pending_writes if channel == "messages" for each in value]
         return convert_to_messages(found)
 
@@ -222,7 +209,6 @@ class GraphChat(Chat):
         if input not in QUESTIONS:
             await self.app.ainvoke(input.bound, self.config, durability="sync")
         else:
-            self.said_since_question.clear()
             await self.app.ainvoke({"messages": [input]}, self.config, durability="sync")
         state = await self.app.aget_state(self.config, subgraphs=True)
         texts = []
@@ -232,10 +218,6 @@ class GraphChat(Chat):
                 if is_answer and message.content not in ("", PRIVATE) and message.id not in self.seen:
                     self.seen.add(message.id)
                     texts.append(message.content)
-        if IS_1_0:
-            # A dict in an unfinished step gets a new id at each read.
-            texts = [each for each in texts if each not in self.said_since_question]
-            self.said_since_question.update(texts)
         return texts
 
     async def job(self, client, id, input):
@@ -275,7 +257,7 @@ class GraphChat(Chat):
         ]
 
     async def stored_results(self):
-        return {each.name if each.type == "tool" else each.content for each in await self.all_messages(IS_1_0)} - {""}
+        return {each.name if each.type == "tool" else each.content for each in await self.all_messages()} - {""}
 
     def is_visible(self, tool):
         return tool not in self.graph.hidden

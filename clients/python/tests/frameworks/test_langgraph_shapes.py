@@ -262,8 +262,7 @@ async def check_a_command_applies_once(thread):
     late = await thread.replies.resume(first)
     await thread.job(late.id, Command(resume={first: True}))
     assert "outdated" in (await late.read()).reason
-    if (await thread.state()).interrupts[0].id != first:  # Older releases repeat the id.
-        await thread.ask(input=Command(resume={first: True}))
+    await thread.ask(input=Command(resume={first: True}))
     state = await thread.state()
     assert [each.value for each in state.interrupts] == ["second"] and state.values["messages"][1:] == ["note"]
 

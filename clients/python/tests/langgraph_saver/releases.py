@@ -11,16 +11,13 @@ from tempfile import TemporaryDirectory
 from guide import REPOSITORY
 from testbed.history import releases
 
-LAST_ON_KEYS = {"0.11": "8c953e51da7d413d6df886f747005e99424d8465"}
-"""The commit of the last release that writes threads to keys."""
-
 _folders: list[TemporaryDirectory[str]] = []
 
 
 @cache
 def released(release):
     """Its package, with `langgraph` imported."""
-    commit = (releases() | LAST_ON_KEYS)[release]
+    commit = releases()[release]
     _folders.append(TemporaryDirectory())
     folder = Path(_folders[-1].name)
     archive = ["git", "archive", f"{commit}:clients/python/src/raftd"]

@@ -7,7 +7,7 @@ from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
 from .releases import on_keys
-from .threads import config, needs_deltas, versioned
+from .threads import config, versioned
 
 LOCATING = 2
 """The requests that show a thread to be on keys."""
@@ -58,7 +58,6 @@ def test_a_snapshot_nearby_spares_the_rest_of_the_thread(writer_of, tiny_segment
 
 
 @pytest.mark.parametrize("page_size", [1, 7, 1000])
-@needs_deltas
 def test_forks_and_any_order_of_ids_give_the_same_history_as_single_reads(page_size, random, writer_of, tiny_segments):
     saver, writer = RaftdSaver(client := MemoryClient(page_size=page_size)), writer_of(client)
     written = []
@@ -70,7 +69,6 @@ def test_forks_and_any_order_of_ids_give_the_same_history_as_single_reads(page_s
         assert history(saver, id) == one_by_one(saver, id)
 
 
-@needs_deltas
 def test_a_checkpoint_with_more_writes_than_a_page_is_read_completely(node, old_client):
     with Client(node.url, timeout=50) as client:
         saver = RaftdSaver(client)

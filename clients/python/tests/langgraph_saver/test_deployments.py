@@ -1,4 +1,4 @@
-"""What older clients, tokens and exports make of logs, and of threads on keys."""
+"""What workers of release 0.11, tokens and exports make of logs, and of threads on keys."""
 
 import re
 import time
@@ -16,11 +16,6 @@ from .commands import raftctl
 from .releases import on_keys, released
 from .threads import DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
-RELEASES = [
-    "0.6",
-    *(pytest.param(release, marks=pytest.mark.nightly(job="langgraph-logs")) for release in ("0.5", "0.4")),
-]
-
 
 def erase(client):
     client.delete_prefix("langgraph/")
@@ -35,10 +30,8 @@ def client(node):
 
 
 @pytest.fixture
-def old_saver(request, node):
-    package = released(getattr(request, "param", "0.6"))
-    with package.Client(node.url, timeout=50) as client:
-        yield package.langgraph.RaftdSaver(client)
+def old_saver(old_client):
+    return on_keys(old_client)
 
 
 def logs(client):
@@ -49,39 +42,23 @@ def turn(saver, line, place=None):
     return chain(saver, line).invoke({"log": []}, place or on())["log"]
 
 
-@pytest.mark.parametrize("old_saver", RELEASES, indirect=True)
-def test_a_thread_is_closed_to_releases_without_logs_after_its_first_write(client, old_saver):
+def test_an_old_worker_follows_a_thread_to_its_log(client, old_saver):
     turn(old_saver, "old")
     saver = RaftdSaver(client)
     assert saver.get_tuple(on()) == old_saver.get_tuple(on())
     assert (turn(old_saver, "old"), logs(client)) == (["old", "old"], [])
     assert (turn(saver, "log"), logs(client)) == (["old", "old", "log"], ["thread"])
-    for call in (
-        partial(turn, old_saver, "lost"),
-        partial(old_saver.prune, ["thread"]),
-        partial(old_saver.delete_thread, "thread"),
-        partial(old_saver.copy_thread, "thread", "copy"),
-        lambda: list(old_saver.list(on())),
-    ):
-        with pytest.raises(Exception, match="upgrade the Python package"):
-            call()
-    assert turn(saver, "more")[-2:] == ["log", "more"]
+    turn(old_saver, "old")
+    assert turn(saver, "more")[-3:] == ["log", "old", "more"]
 
 
-@pytest.mark.parametrize("old_saver", RELEASES, indirect=True)
-@pytest.mark.parametrize("how", ["from a checkpoint", "in a race"])
-def test_a_turn_of_an_old_worker_beside_a_log_is_reported_and_merged(how, client, old_saver):
-    saver = RaftdSaver(client)
-    if how == "in a race":
-        # A thread of its own, so that the inner graph is no subgraph.
-        with ThreadPoolExecutor(1) as pool:
-            racing = chain(old_saver, lambda _: pool.submit(turn, saver, "new").result() and {"log": ["old"]})
-            racing.invoke({"log": []}, on(), durability="exit")
-    else:
-        turn(saver, "new")
-        turn(old_saver, "old", saver.get_tuple(on()).config)
-    with pytest.raises(Exception, match="upgrade the Python package"):
-        old_saver.get_tuple(on())
+def test_keys_that_are_imported_beside_a_log_are_reported_and_merged(client, old_saver):
+    turn(old_saver, "old")
+    exported = list(client.list("langgraph/"))
+    erase(client)
+    turn(saver := RaftdSaver(client), "new")
+    for entry in exported:
+        client.put(entry.key, entry.value)
     with pytest.MonkeyPatch.context() as patch, pytest.raises(Conflict, match=r"migrate\(\)"):
         patch.setattr("raftd.langgraph._steps.ATTEMPTS", 2)
         saver.get_tuple(on())
@@ -91,7 +68,6 @@ def test_a_turn_of_an_old_worker_beside_a_log_is_reported_and_merged(how, client
 
 
 @pytest.mark.nightly(job="langgraph-logs")
-@pytest.mark.parametrize("old_saver", RELEASES, indirect=True)
 def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client, old_saver, random):
     def work(saver, name, thread):
         acknowledged = []
@@ -178,7 +154,7 @@ def test_forbidden_names_only_the_missing_rule(missing, may_read, closed, random
         erase(admin)
 
 
-@pytest.mark.parametrize("layout", ["logs", "release 0.6"])
+@pytest.mark.parametrize("layout", ["logs", "keys"])
 def test_threads_and_items_survive_export_and_import(layout, client, old_saver, node, programs, tmp_path):
     writer = RaftdSaver(client) if layout == "logs" else old_saver
     nodes = ["a" * 600, chain(None, "inner", ask), "b"]

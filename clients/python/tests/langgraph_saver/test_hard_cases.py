@@ -12,7 +12,7 @@ from langgraph.graph import END
 from raftd import Client
 from raftd.langgraph import RaftdSaver
 
-from .threads import DeltaLog, ask, chain, chat, config, ids, latest, needs_deltas, on, put, versioned
+from .threads import DeltaLog, ask, chain, chat, config, ids, latest, on, put, versioned
 
 
 @dataclass
@@ -87,7 +87,6 @@ def test_update_state_keeps_a_delta_channel(saver):
     assert graph.get_state(place).values["log"] == ["start", "a"]
 
 
-@needs_deltas
 def test_a_copy_with_an_allowlist_reads_with_its_own_serializer(saver):
     strict = RaftdSaver(saver._runner._client, serde=JsonPlusSerializer(allowed_msgpack_modules=None))
     allowing = strict.with_allowlist([(__name__, "Note")])

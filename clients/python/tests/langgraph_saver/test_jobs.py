@@ -1,16 +1,14 @@
-"""Programs that trim logs or delete keys, and know nothing of threads."""
+"""Programs that trim logs, and know nothing of threads."""
 
 import pytest
-from raftd import Client, RaftdError
+from raftd import RaftdError
 from raftd.langgraph import RaftdSaver
 
 from . import test_deployments
 from .commands import raftctl
-from .releases import on_keys
 from .test_deployments import turn
 from .threads import config, ids, on, put
 
-WARNING = "misses the LangGraph threads"
 client = test_deployments.client
 
 
@@ -55,48 +53,3 @@ def test_the_history_of_a_thread_that_has_continued_is_restored_as_a_copy(client
         list(saver.list(on()))
     undo(programs, node, revision, "--prefix=langgraph/", "--to-prefix=langgraph/recovered-")
     assert ids(saver.list(on("recovered-thread"))) == [*"321"]
-
-
-@pytest.mark.parametrize(
-    ("prefix", "warns"),
-    [
-        ("langgraph/", True),
-        ("lang", True),
-        ("langgraph/checkpoints/", True),
-        ("langgraph/checkpoints/th", True),
-        ("langgraph/checkpoints/thread/", True),
-        ("langgraph/checkpoints/th/", False),
-    ],
-)
-def test_a_delete_of_keys_warns_of_the_threads_that_remain(prefix, warns, client, old_client, caplog):
-    for saver in (on_keys(old_client), RaftdSaver(client)):
-        put(saver, config(), "1")
-        client.delete_prefix(prefix)
-        assert caplog.text.count(WARNING) == (warns and isinstance(saver, RaftdSaver))
-        saver.delete_thread("thread")
-    put(saver, config(), "1")
-    client.delete_sessions("langgraph/")
-    client.delete_prefix(prefix)
-    assert caplog.text.count(WARNING) == warns
-
-
-def test_a_delete_of_other_keys_takes_one_request(client, monkeypatch):
-    calls = []
-    send = client._transport.call
-    monkeypatch.setattr(client._transport, "call", lambda *call: calls.append(call) or send(*call))
-    for prefix in ("other/", "langgraph2/", "langgraph/store/"):
-        client.delete_prefix(prefix)
-    assert len(calls) == 3
-
-
-def test_a_token_for_keys_alone_deletes_and_is_warned(closed, caplog):
-    def connect(name, rules):
-        token = closed.token("create", name, f"--write={rules}")
-        return Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
-
-    with connect("worker", "kv/*,sessions/*") as worker, connect("job", "kv/langgraph/*") as job:
-        assert job.delete_prefix("langgraph/") == 0 and WARNING not in caplog.text
-        put(RaftdSaver(worker), config(), "1")
-        with connect("narrow", "kv/langgraph/checkpoints/*") as narrow:
-            assert narrow.delete_prefix("langgraph/checkpoints/") == 1
-        assert job.delete_prefix("langgraph/") and WARNING in caplog.text

@@ -14,7 +14,7 @@ from . import test_released
 from .memory import Cut, MemoryClient
 from .releases import on_keys, released
 from .test_races import check, checkpoint
-from .threads import ENCRYPTED, HAS_DELTAS, DeltaLog, Log, ask, chain, config, ids, latest, on, put
+from .threads import ENCRYPTED, DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
 pytestmark = pytest.mark.usefixtures("no_pauses")
 
@@ -62,7 +62,7 @@ def test_the_history_stays_and_the_thread_continues(state, serde, clock):
 def test_threads_of_release_0_3_continue():
     saver = RaftdSaver(MemoryClient(test_released.ENTRIES))
     assert saver.migrate(["Log", "absent"]) == 1 and saver.migrate() == 3
-    for state in (Log, DeltaLog) if HAS_DELTAS else (Log,):
+    for state in (Log, DeltaLog):
         graph = chain(saver, "a", ask, "b", state=state)
         values = graph.invoke(Command(resume="yes"), on(f"{state.__name__}-copy"))
         assert values == {"log": ["a", "yes", "b"], "document": test_released.DOCUMENT}

@@ -1,4 +1,4 @@
-"""Workers of release 0.9 and of this one share a thread."""
+"""Workers of release 0.11 and of this one share a thread."""
 
 import pytest
 from raftd import Client
@@ -24,7 +24,7 @@ def changed(messages, random):
 @pytest.mark.extended
 @pytest.mark.parametrize("serde", [None, ENCRYPTED], ids=["plain", "encrypted"])
 def test_each_release_reads_and_continues_what_the_other_wrote(serde, node, random, monkeypatch):
-    package = released("0.9")
+    package = released("0.11")
     for name in ("raftd", package.__name__):
         monkeypatch.setattr(f"{name}.langgraph._log.segments.SMALLEST_SEGMENT", 4000)
     with Client(node.url, timeout=50) as client, package.Client(node.url, timeout=50) as old:

@@ -7,7 +7,7 @@ from langgraph.graph import START, StateGraph
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import DeltaLog, needs_deltas
+from .threads import DeltaLog
 
 PLACE: RunnableConfig = {"configurable": {"thread_id": "thread"}}
 
@@ -16,7 +16,6 @@ def answer(state: DeltaLog) -> dict[str, Any]:
     return {"log": [f"answer {len(state['log'])}"]}
 
 
-@needs_deltas
 def test_a_delta_channel_can_be_rebuilt(writer_of, tiny_segments):
     saver = RaftdSaver(client := MemoryClient())
     graph = StateGraph(DeltaLog).add_node("answer", answer).add_edge(START, "answer").compile(writer_of(client))

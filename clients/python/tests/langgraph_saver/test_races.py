@@ -10,7 +10,7 @@ from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient
 from .releases import on_keys
-from .threads import config, ids, needs_deltas, versioned
+from .threads import config, ids, versioned
 
 pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
 
@@ -199,7 +199,6 @@ def test_a_busy_writer_and_a_busy_pruner_do_not_starve_each_other():
     assert saver.get_tuple(places[1]) is None
 
 
-@needs_deltas
 def test_a_delta_channel_never_loses_its_past_in_silence(writer_of):
     saver = writer_of(client := MemoryClient(), part_size=600)
     first = saver.put(config(), versioned("1", log=(1, ["seed"])), {}, {})

@@ -14,7 +14,7 @@ from raftd import KeyValue
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import HAS_DELTAS, DeltaLog, Log, ask, chain, on
+from .threads import DeltaLog, Log, ask, chain, on
 
 ENTRIES = {
     key: KeyValue(key, b64decode(value), revision)
@@ -27,8 +27,6 @@ DOCUMENT = "x" * 300
 @pytest.mark.parametrize("suffix", ["", "-copy", "-new-copy"])
 @pytest.mark.parametrize("exclusive", [False, True])
 def test_they_go_on(state, suffix, exclusive):
-    if state is DeltaLog and not HAS_DELTAS:
-        pytest.skip("this release of LangGraph has no DeltaChannel")
     saver, thread = RaftdSaver(client := MemoryClient(ENTRIES), exclusive=exclusive), state.__name__ + suffix
     saver.copy_thread(state.__name__, state.__name__ + "-new-copy")
     graph = chain(saver, "a", ask, "b", state=state)
@@ -43,10 +41,3 @@ def test_they_go_on(state, suffix, exclusive):
     assert graph.get_state(on(thread)).values == {"log": ["a", "yes", "b"], "document": DOCUMENT}
     saver.prune({saved.config["configurable"]["thread_id"] for saved in saver.list(None)}, strategy="delete")
     assert not client.entries
-
-
-def test_their_client_fails_at_what_is_new():
-    """It reads the first key of a namespace, and raises TypeError at an unknown member."""
-    chain(RaftdSaver(client := MemoryClient(ENTRIES)), "a", ask, "b").invoke(Command(resume="yes"), on("Log"))
-    [key] = [key for key in client.entries if key.startswith("langgraph/checkpoints/Log//")]
-    assert "needs_raftd_0.4" in json.loads(client.entries[key].value.split(b"\n")[0])

@@ -1,7 +1,6 @@
 """What the pages of a search request from a real node."""
 
 import asyncio
-import sys
 from uuid import uuid4
 
 import pytest
@@ -78,13 +77,7 @@ def test_a_search_works_through_a_proxy_that_allows_only_reads_of_keys(node, cli
             assert len(store.search(namespace, filter={"round": round + 1})) == 8
 
 
-@pytest.mark.parametrize("has_pydantic", [True, False])
-def test_a_scan_and_a_transaction_return_text_and_bytes(client, random, monkeypatch, request, has_pydantic):
-    if not has_pydantic:
-        monkeypatch.setitem(sys.modules, "pydantic_core", None)
-    entries._decoder.cache_clear()
-    request.addfinalizer(entries._decoder.cache_clear)
-    assert bool(entries._decoder()) == has_pydantic
+def test_a_scan_and_a_transaction_return_text_and_bytes(client, random):
     prefix, found = uuid4().hex, []
     for number, value in enumerate([b"", '"next":"ü"}'.encode(), *(random.randbytes(size) for size in range(60, 66))]):
         client.put(f'{prefix}/{number}"next":', value)

@@ -1,7 +1,6 @@
-"""Queries on the cached matrix, with and without NumPy."""
+"""Queries on the cached matrix."""
 
 import asyncio
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from uuid import uuid4
@@ -18,15 +17,8 @@ from .store_model import INDEX, Model, embed, random_operation
 NOTES = ("notes",)
 
 
-@pytest.fixture(autouse=True, params=["numpy", "plain"])
-def arithmetic(request, monkeypatch):
-    if request.param == "plain":
-        monkeypatch.setitem(sys.modules, "numpy", None)
-    matrix.load_numpy.cache_clear()
-    request.addfinalizer(matrix.load_numpy.cache_clear)
-    assert bool(matrix.load_numpy()) == (request.param == "numpy")
-    # Only the store lacks it.
-    monkeypatch.undo()
+@pytest.fixture(autouse=True)
+def small_blocks(monkeypatch):
     monkeypatch.setattr(matrix, "BLOCK_ROWS", 3)
     monkeypatch.setattr(matrix, "FIRST_ROWS", 2)
 

@@ -9,7 +9,7 @@ from raftd import Client, Conflict, NotFound
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import HAS_DELTAS, DeltaLog, Log, ask, chain, config, on
+from .threads import DeltaLog, Log, ask, chain, config, on
 
 
 @pytest.mark.parametrize("is_expired", [False, True])
@@ -110,7 +110,6 @@ def test_a_run_that_stores_in_the_background_does_not_revive_its_thread():
 
 
 @pytest.mark.parametrize("durability", ["sync", "async", "exit"])
-@pytest.mark.xfail(not HAS_DELTAS, raises=Conflict, reason="older releases write again after a failed checkpoint")
 def test_a_failed_first_checkpoint_is_not_reported_as_a_deletion(durability):
     graph = chain(RaftdSaver(MemoryClient()), "a", "b")
     with pytest.raises(TypeError, match="serializable"):

@@ -5,7 +5,6 @@ from operator import add
 from secrets import token_bytes
 from typing import Annotated, Any, TypedDict
 
-import pytest
 from langchain_core.runnables import RunnableConfig
 from langgraph import channels
 from langgraph.checkpoint.base import empty_checkpoint
@@ -13,9 +12,6 @@ from langgraph.checkpoint.serde.encrypted import EncryptedSerializer
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import interrupt
 from raftd.langgraph import RaftdSaver
-
-HAS_DELTAS = hasattr(channels, "DeltaChannel")
-needs_deltas = pytest.mark.skipif(not HAS_DELTAS, reason="this release of LangGraph has no DeltaChannel")
 
 
 def concatenated(log, writes):
@@ -28,7 +24,7 @@ class Log(TypedDict, total=False):
 
 
 class DeltaLog(TypedDict, total=False):
-    log: Annotated[list[str], channels.DeltaChannel(concatenated, snapshot_frequency=4) if HAS_DELTAS else add]
+    log: Annotated[list[str], channels.DeltaChannel(concatenated, snapshot_frequency=4)]
     document: str
 
 

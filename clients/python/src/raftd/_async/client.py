@@ -1,7 +1,7 @@
 """What can be asked of a cluster."""
 
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import AbstractAsyncContextManager, suppress
+from contextlib import AbstractAsyncContextManager
 from functools import cached_property
 from pathlib import Path
 from typing import Self, overload
@@ -11,13 +11,11 @@ from .. import _changes as changes
 from .. import _keys as keys
 from .. import _leases as leases
 from .. import _sessions as sessions
-from .. import _thread_logs as thread_logs
 from .. import _transactions as transactions
 from .. import _waits as waits
 from .._access import Token
 from .._arguments import check, list_of
 from .._cluster import Cluster
-from .._errors import Forbidden, RaftdError
 from .._events import Event, KeyChange
 from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
@@ -115,17 +113,8 @@ class AsyncClient:
     ) -> int:
         """Deletes all keys with this prefix and returns their number. After a failure, some may remain."""
         check(prefix=prefix)
-        misses_threads = False
-        if thread_logs.has_checkpoints(prefix):
-            with suppress(Forbidden):
-                misses_threads = await self.get(thread_logs.LAYOUT_KEY) is not None
-        counts = [count async for count in self._transport.items(keys.delete_prefix(prefix), lease, idempotency_key)]
-        # A token that cannot list the logs is warned too.
-        with suppress(RaftdError):
-            misses_threads = misses_threads and await self._transport.call(thread_logs.any_remain(prefix))
-        if misses_threads:
-            thread_logs.warn(prefix)
-        return sum(counts)
+        counts = self._transport.items(keys.delete_prefix(prefix), lease, idempotency_key)
+        return sum([count async for count in counts])
 
     def list(self, prefix: str = "", *, limit_per_page: int = 100) -> AsyncIterator[KeyValue]:
         """Iterates over the keys with this prefix, in order. Pages are fetched on demand, so the result is not a

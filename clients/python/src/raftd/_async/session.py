@@ -194,7 +194,7 @@ class AsyncSession:
         lease: Claim | str | None = None,
     ) -> WriteResult:
         """Atomically replaces the entries from index `start` onward with any number of JSON values or Messages. Keeps
-        the state and the TTL, and takes the conditions of `write`. Beyond one write it needs disk format 8."""
+        the state and the TTL, and takes the conditions of `write`."""
         check(start=start)
         writes.check_condition(if_revision, if_exists)
         write = Write(start, messages_of("entries", entries))
@@ -295,7 +295,7 @@ class AsyncSession:
     ) -> AbstractAsyncContextManager[AsyncWriter]:
         """Streams into the log during a `with` block, and closes it at the end. An exception leaves it open, and
         followers get WriterLost. A log that does not exist is created, or with `if_exists` raises SessionChanged.
-        Without `ttl`, a new log gets a TTL of one hour, and an existing one keeps its own. Needs disk format 8.
+        Without `ttl`, a new log gets a TTL of one hour, and an existing one keeps its own.
 
         Holds the lease with the log's name, as `client.lease(name, ttl=lease_ttl, wait=wait)` does. A lost writer's log
         raises LogHasWriter unless you pass `take_over`. Batches start `interval` seconds apart, unless they are full
@@ -349,11 +349,6 @@ class AsyncSession:
         """Deletes the log and then its replies, and returns whether it existed. Raises SessionChanged unless it is at
         `if_revision`."""
         check(if_revision=if_revision)
-        if if_revision == 0:
-            # The server ignores this condition on a deletion, and would delete a log that was created meanwhile.
-            if (info := await self.info()) is not None:
-                raise writes.changed(f"delete session {self.name}", info.revision or 0)
-            return False
         existed = await self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)
         await self._transport.run(self._log.delete_attached())
         return existed

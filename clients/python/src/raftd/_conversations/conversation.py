@@ -140,11 +140,6 @@ class Conversation:
                 self._saw(result)
                 return
 
-    async def check_limits(self, write: Write) -> None:
-        """Raises InvalidRequest if the cluster would reject the write. Changes nothing."""
-        with suppress(SessionChanged):
-            await self._transport.call(writes.size_probe(self.name, write.body), self._lease())
-
     async def pop(self, check: Callable[[Entry], None]) -> Entry | None:
         self._head = None
         popped = await self._transport.run(self._log.pop(self._lease(), check))

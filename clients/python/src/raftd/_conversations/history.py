@@ -4,7 +4,7 @@ Each load reads the log from the last cached entry on. The cached entries are st
 
 - not truncated or recreated: it has the same epoch;
 - not restored from an older backup: that entry is the same, including its timestamp;
-- not trimmed: it has the same first index. Servers before 0.6 do not report it, so nothing is cached.
+- not trimmed: it has the same first index.
 """
 
 import marshal
@@ -44,7 +44,7 @@ class History:
         if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached)):
             return view
         view = await self._transport.run(Log(self._transport.cluster, self._name).view(FIELDS))
-        rows = b"" if view is None or view.first_index is None else marshal.dumps(view.rows)
+        rows = b"" if view is None else marshal.dumps(view.rows)
         if view is not None and len(rows) >= MIN_CACHED_BYTES:
             self._store(view, rows)
         else:

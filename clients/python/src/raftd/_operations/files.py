@@ -43,7 +43,7 @@ FILE_MEMBER = "stored in a heap: upgrade the raftd client to 0.10"
 """Older clients reject a record with this member, and show its name."""
 OPEN = "/open"
 CLOSABLE = b"closable"
-"""The writer uploads again if a sweep closes its upload. `raftctl import` and the client of 0.10 would fail."""
+"""The writer uploads again if a sweep closes its upload. `raftctl import` would fail."""
 VERSION = "/@"
 UPLOAD_SECONDS = 600
 UPLOAD_BYTES_PER_SECOND = 10_000
@@ -274,7 +274,7 @@ class Sweep:
         if self._has_listed or self._is_erasure:
             page = yield from answer_to(self._next_page)
         else:
-            # The token, a proxy or an old node may not allow heaps.
+            # The token or a proxy may not allow heaps.
             with suppress(WrongAddress):
                 page = yield from unless(lambda each: each.status in NOT_ALLOWED, self._next_page)
         self._has_listed = True

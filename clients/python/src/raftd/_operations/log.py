@@ -210,13 +210,12 @@ class Log:
 
     def delete_attached(self) -> Steps[None]:
         """Deletes the replies and the paused run of a conversation. Most logs have none, which costs no write."""
-        name = self.name if isinstance(self.name, str) else bytes(self.name).decode()
         try:
-            found = dict((yield from read_pages(attachments.candidates(name), lambda pair: pair)))
+            found = dict((yield from read_pages(attachments.candidates(self.name), lambda pair: pair)))
         except (Forbidden, InvalidRequest):
             # The token is for this log alone, or the name is too long to have any.
             return
-        for call in attachments.deletions(name, found):
+        for call in attachments.deletions(self.name, found):
             yield from read_pages(call, lambda _: None)
 
     def pop(

@@ -5,10 +5,8 @@
 import time
 from typing import Self
 
-from .._addresses import is_unknown_route
-from .._attempts import Failure, Reply, Send
-from .._following import UNSUPPORTED, FollowedEntry, Following
-from .._messages import Answer
+from .._attempts import Reply, Send
+from .._following import FollowedEntry, Following
 from .._nodes import FIRST_PAUSE_SECONDS
 from .._queues import Lane
 from .._sessions import Closure
@@ -26,7 +24,6 @@ class Follower:
         self._transport = transport
         self._following = following
         self._stream = Stream(transport)
-        self._outdated: set[str] = set()
 
     def __enter__(self) -> Self:
         while not self._following.has_begun:
@@ -71,7 +68,6 @@ class Follower:
 
     def _receive(self) -> None:
         if not self._stream.is_open:
-            self._outdated.clear()
             self._transport.carry_out(self._transport.cluster.attempts(self._following.call()), self._open)
         elif received := self._stream.receive():
             self._following.take(received)
@@ -83,10 +79,4 @@ class Follower:
     def _open(self, step: Send) -> Reply:
         if step.request.lane is not Lane.WATCH:
             return self._transport.send(step)
-        reply = self._stream.open(step)
-        if isinstance(reply, Answer) and is_unknown_route(reply):
-            # During a rolling upgrade, another node may have the route.
-            self._outdated.add(step.node.url)
-            if not self._outdated.issuperset(self._transport.cluster.urls):
-                return Failure(UNSUPPORTED, was_sent=True)
-        return reply
+        return self._stream.open(step)

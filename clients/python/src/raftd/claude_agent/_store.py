@@ -20,10 +20,10 @@ from .._conversations import Conversation, Conversations, GuardedAdapter, Layout
 from .._conversations.history import History
 from .._session_views import KnownIds
 from .._session_writes import Write
-from . import _batches as batches
 from . import _summaries as summaries
 from . import _transcript as transcript
 from ._branches import Branches
+from ._ids import Identifier
 from ._questions import question
 
 
@@ -37,7 +37,7 @@ class RaftdSessionStore(GuardedAdapter):
         self, client: AsyncClient, *, prefix: str = "claude/", ttl: float | None = None, lease: LeaseSource = None
     ):
         self._conversations = Conversations(client, prefix, ttl, lease)
-        self._identifier = batches.Identifier()
+        self._identifier = Identifier()
         self._branches: WeakKeyDictionary[Conversation, Branches] = WeakKeyDictionary()
 
     @property
@@ -101,7 +101,7 @@ class RaftdSessionStore(GuardedAdapter):
                 return await summaries.with_summary(log, key, known, write)
 
             with self._identifier.identified(name, entries) as messages:
-                await batches.append(log, messages, complete)
+                await log.append_new(messages, complete)
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
         """Returns the transcript, or None if it does not exist."""

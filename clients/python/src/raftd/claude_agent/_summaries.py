@@ -21,8 +21,6 @@ TITLES = ("custom_title", "customTitle", "ai_title", "aiTitle", "first_prompt", 
 """The members of a summary that can serve as a title, best first."""
 MAX_BYTES = 64 * 1024
 """A larger summary is not stored, so it never makes a write fail."""
-LARGEST_STATE = {PYTHON: " " * MAX_BYTES, TYPESCRIPT: ""}
-"""No smaller than the state in any write."""
 
 
 def stored(state: Mapping[str, Any] | None, name: str = PYTHON) -> dict[str, Any] | None:

@@ -1,6 +1,5 @@
 """All that the adapter uses of LangGraph beyond its public API. LangGraph does not tell a saver who reads, or why."""
 
-from inspect import signature
 from itertools import takewhile
 from typing import Any
 
@@ -65,8 +64,6 @@ def is_snapshot(value: object) -> bool:
 
 def watch_classes(serde: Any, listener: Any) -> Any:
     """Reports the classes that serializers load. Returns those that this one allows, which cause no report."""
-    if "allowed_msgpack_modules" not in signature(JsonPlusSerializer).parameters:
-        return None
     try:
         from langgraph.checkpoint.serde.event_hooks import register_serde_event_listener
 

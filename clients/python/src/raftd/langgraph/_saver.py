@@ -236,8 +236,8 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def migrate(self, thread_ids: Sequence[str] | None = None) -> int:
         """Moves all threads on keys into logs, or only these, without waiting for their next write. Returns how many it
-        has moved. Workers of releases 0.7 to 0.11 then create logs too, and older ones cannot read them. It can be
-        repeated, and graphs may run meanwhile. It cannot be undone."""
+        has moved. Workers of an earlier release then create logs too. It can be repeated, and graphs may run
+        meanwhile. It cannot be undone."""
         threads = self._runner.run(self._begin_migration(thread_ids))
         failures: dict[str, RaftdError] = {}
         for thread in threads:

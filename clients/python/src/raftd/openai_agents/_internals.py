@@ -1,14 +1,13 @@
 """All that the adapter uses of the SDK beyond its public API. Nothing private is looked up during the import."""
 
 from contextlib import suppress
-from itertools import islice
 from types import FrameType
 from typing import Any
 
 import agents
 from agents.memory import OpenAIResponsesCompactionSession, SessionABC
 
-from .._frameworks import call_stack, is_tested, module_of, unsupported
+from .._frameworks import call_stack, module_of, unsupported
 
 PACKAGE = "openai-agents"
 ENCRYPTION = "agents.extensions.memory.encrypt_session"
@@ -115,20 +114,6 @@ def calling_cipher() -> Any:
 def is_resumed_run() -> bool:
     """Within `add_items`: whether the runner continues a paused run. Several of its functions then have such a name."""
     return any(module_of(frame).startswith("agents.") and "resume" in frame.f_code.co_name for frame in call_stack())
-
-
-def is_caller_known() -> bool:
-    """Whether a miss of the last two counts. An untested release may call under another name, or in another task."""
-    packages = [name for frame in call_stack() if (name := module_of(frame).partition(".")[0]) != "raftd"]
-    is_application = bool(packages) and packages[0] != "asyncio" and "agents" not in packages
-    return is_application or is_tested(PACKAGE)
-
-
-def is_caller_hidden(store: object, base: type, method: str) -> bool:
-    """Whether a subclass overrides the method, and has moved this call to another task."""
-    callers = (each for each in call_stack() if not module_of(each).startswith("raftd."))
-    is_task = all(module_of(each).startswith("asyncio.") for each in islice(callers, 1))
-    return is_task and getattr(type(store), method) is not getattr(base, method)
 
 
 def _compacts(frame: FrameType) -> bool:

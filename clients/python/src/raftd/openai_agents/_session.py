@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from copy import copy, deepcopy
 from itertools import dropwhile
 from math import inf
@@ -21,12 +21,9 @@ from .. import AsyncClient, AsyncReplies, Lease, Message, SessionChanged
 from .._ciphers import Cipher
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
-from .._frameworks import unsupported
 from .._lease import Claim
 from .._session_writes import changed
 from .._sessions import Entry, data_of, is_message
-from .._stages import StagingUnsupported
-from . import _callers as callers
 from . import _internals as internals
 from ._basis import Basis
 from ._items import is_encrypted, orphans, question
@@ -143,9 +140,6 @@ class RaftdSession(GuardedAdapter, SessionABC):
             await self._job_append(items)
         elif items and internals.is_resumed_run():
             await self._mutate(lambda log: _append_resumed(log, items))
-        elif items and self._may_resume(items) and not internals.is_caller_known():
-            is_hidden = internals.is_caller_hidden(self, RaftdSession, "add_items")
-            await self._mutate(lambda log: _append_unrecognized(log, items, is_hidden))
         elif items:
             await self._mutate(lambda log: log.write(append=items))
 
@@ -156,22 +150,13 @@ class RaftdSession(GuardedAdapter, SessionABC):
     async def pop_item(self) -> TResponseInputItem | None:
         """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
         cipher = internals.calling_cipher()
-        is_known = cipher or internals.is_caller_known()
-        is_hidden = internals.is_caller_hidden(self, RaftdSession, "pop_item")
-
-        async def pop(log: Conversation) -> Entry | None:
-            nonlocal is_known
-            is_known = is_known or (not is_hidden and await callers.recognizes_pops())
-            return await log.pop(check)
 
         def check(entry: Entry) -> None:
             match entry.data:
                 case {"__enc__": 1, "payload": str(token)} if cipher:
                     cipher.extract_timestamp(token.encode(errors="replace"))
-                case {"__enc__": _} if not is_known:
-                    raise unsupported(internals.PACKAGE, f"session {self.name} cannot check the key of this pop")
 
-        entry = await self._mutate(pop)
+        entry = await self._mutate(lambda log: log.pop(check))
         return None if entry is None else entry.data
 
     async def clear_session(self) -> None:
@@ -187,12 +172,6 @@ class RaftdSession(GuardedAdapter, SessionABC):
     def close(self) -> Awaitable[None]:
         """Does nothing, since the client owns the connections. Awaiting it is optional, as the SDK's stores differ."""
         return _Closed()
-
-    def _may_resume(self, items: list[Any]) -> bool:
-        """Encryption hides the outputs of earlier calls, but a resumed run reads one more item than it then writes."""
-        if is_encrypted(items[0]):
-            return self._basis.limit == len(items) + 1 != resolve_session_limit(None, self.session_settings)
-        return bool(orphans(items))
 
     async def _delete_log(self, log: Conversation) -> None:
         if self._basis.may_hide_items(log._head):
@@ -231,8 +210,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
                 kept = list(dropwhile(lambda row: is_message(row) and prune_prefix(data_of(row)), older))
                 if len(kept) < len(older) and all(map(is_message, kept)):
                     pruned = [*(Message(data_of(row), row.get("id")) for row in kept), *items]
-                    with suppress(StagingUnsupported):
-                        return await log.replace_if_unchanged(view, 0, pruned, checkpoint)
+                    return await log.replace_if_unchanged(view, 0, pruned, checkpoint)
             return await log.replace_if_unchanged(view, index, items, checkpoint)
 
         async def replace_suffix(start: int, items: list[TResponseInputItem]) -> bool:
@@ -288,19 +266,10 @@ class RaftdSession(GuardedAdapter, SessionABC):
 internals.install_hooks(RaftdSession)
 
 
-async def _append_unrecognized(log: Conversation, items: list[Any], is_hidden: bool) -> None:
-    if not is_hidden and await callers.recognizes_resumed_runs(is_encrypted=not orphans(items)):
-        await log.write(append=items)
-    else:
-        await _append_resumed(log, items, is_certain=False)
-
-
-async def _append_resumed(log: Conversation, items: list[Any], is_certain: bool = True) -> None:
+async def _append_resumed(log: Conversation, items: list[Any]) -> None:
     """Raises SessionChanged if the log is gone, or lacks a tool call whose output is among the items."""
     view = await log.load(None if orphans(items) else 0)
     if view is None or any(each in items for each in orphans([*view.data(), *items])):
-        if not is_certain:
-            raise unsupported(internals.PACKAGE, f"this write may resume a run whose history in {log.name} is gone")
         raise SessionChanged(
             f"write to session {log.name}: the conversation in which this run paused was deleted, has expired or was "
             "replaced. Nothing was changed: discard the run's state, and start a new run.",

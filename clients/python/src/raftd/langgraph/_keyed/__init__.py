@@ -1,1 +1,1 @@
-"""Threads on keys, the layout of releases 0.3 to 0.6. It is frozen: older tokens and servers still need it."""
+"""Threads that earlier releases have stored in keys. They are read, pruned and deleted in place."""

@@ -7,15 +7,13 @@ from typing import Any, TypedDict
 
 from langgraph.checkpoint.base import CheckpointTuple
 from langgraph.checkpoint.serde.types import INTERRUPT, RESUME
-from langgraph.version import __version__
 
 from ..._conversations.run import Run
 from ..._frameworks import unsupported
 from .._internals import NO_TASK
 
 INTERRUPT_ID = re.compile(r"[0-9a-f]{32}(-\d+)?")
-REPEATS_IDS = [0] < [int(each) for each in re.findall(r"\d+", __version__)] < [1, 2, 20]
-"""Older releases give all interrupts of a task the same id."""
+"""Replies that ran on LangGraph before 1.2.20 have shown the later interrupts of a task as `ID-1`, `ID-2`."""
 
 
 class Progress(TypedDict):
@@ -55,11 +53,6 @@ async def progress_of(graph: Any, state: Any) -> Progress:
     return progress
 
 
-def numbers_interrupts(run: Run) -> bool:
-    """`resume` would take the answer to a repeated id for a double click. Other replies keep LangGraph's ids."""
-    return REPEATS_IDS and bool(INTERRUPT_ID.fullmatch(run.decides or ""))
-
-
 def numbered(id: str, progress: Progress) -> str:
     count = sum(progress["answers"].get(task, 0) for task in progress["waiting"][id])
     return f"{id}-{count}" if count else id
@@ -74,15 +67,14 @@ def is_for_interrupt(run: Run, command: Any) -> bool:
     return names_interrupts(command) and bool(command.resume or INTERRUPT_ID.fullmatch(run.decides or ""))
 
 
-def answers_of(run: Run, command: Any, first: Progress) -> dict[str, Any] | None:
+def answers_of(command: Any, first: Progress) -> dict[str, Any] | None:
     """The resume values by the id of their interrupt. None if that is unknown, as after `update_state`."""
     value, waiting = command.resume, first["waiting"]
     if not names_interrupts(command):
         if isinstance(value, dict) and not all(map(INTERRUPT_ID.fullmatch, waiting)):
             raise unsupported("langgraph", "the ids of interrupts have an unknown format")
         return dict.fromkeys(waiting, value) if value is not None and len(waiting) == 1 else None
-    ids = {numbered(id, first): id for id in waiting}
-    ids |= {id: id for id in waiting if not (REPEATS_IDS and id == run.decides)}
+    ids = {name: id for id in waiting for name in (id, numbered(id, first))}
     # LangGraph would take a dict with a numbered id for the answer itself.
     is_known = waiting or any("-" in str(id) for id in value)
     return {ids[id]: value[id] for id in value if id in ids} if is_known else None

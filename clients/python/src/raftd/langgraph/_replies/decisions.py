@@ -11,7 +11,6 @@ from langgraph.checkpoint.base import CheckpointTuple
 
 from ..._conversations.output import Activity
 from ..._conversations.run import Run
-from . import commands
 from .guard import REPLY
 from .history import History, Lineage, parent_of
 from .ledger import REJECTIONS, Ledger
@@ -21,12 +20,8 @@ EDITS = ("update", "fork")
 
 
 async def pauses(run: Run, graph: Any, state: Any) -> list[Activity]:
-    ids = [each.id for each in state.interrupts]
-    if ids and commands.numbers_interrupts(run):
-        progress = await commands.progress_of(graph, state)
-        ids = [commands.numbered(id, progress) for id in ids]
     # A subgraph that has reached a breakpoint still lists the interrupt that was answered.
-    ids = [id for id in ids if id != run.decides]
+    ids = [each.id for each in state.interrupts if each.id != run.decides]
     if state.tasks and (not ids or state.metadata.get(REPLY) != run.id):
         _, newest = await newest_checkpoints(History(graph, state), None)
         await run.remember(paused_at=newest and newest.checkpoint["id"])

@@ -107,7 +107,7 @@ class Inputs:
         if not run.decides and await self._is_decision(command, state):
             await run.note_decision()
         now = command and await commands.progress_of(self._graph, state)
-        answers = command and commands.answers_of(run, command, run.notes.get("progress") or now)
+        answers = command and commands.answers_of(command, run.notes.get("progress") or now)
         if not answers and commands.is_for_interrupt(run, command) and state is self._state:
             if "base" not in run.notes and (state.interrupts or not state.tasks):
                 await run.writer._set({"reason": OUTDATED})
@@ -116,9 +116,7 @@ class Inputs:
             base = checkpoint or self._latest
             stored = messages.keys(await self._messages_at(base))
             written = [] if checkpoint and not command else messages.without(messages.of_state(state), stored)
-            again = written and await self._graph.aget_state(address(self._thread), subgraphs=True)
-            shown = messages.stable_keys(written, messages.of_state(again)) if again else []
-            shown += messages.keys(await self._unapplied_input(state))
+            shown = messages.keys([*written, *await self._unapplied_input(state)])
             await run.remember(base=base, known=shown, progress=now)
             return Attempt(command if answers is None else replace(command, resume=answers), checkpoint, stored + shown)
         known = await self._known(None)

@@ -82,12 +82,6 @@ def keys(messages: Iterable[Any]) -> list[str]:
     return [next(_identities(each)) for each in messages]
 
 
-def stable_keys(messages: list[Any], reread: list[Any]) -> list[str]:
-    """Older releases of LangGraph give a dict in an unfinished step a new id at each read."""
-    stable = set(keys(reread))
-    return [each[0] if each[0] in stable else each[-1] for each in (list(_identities(it)) for it in messages)]
-
-
 def without(messages: Iterable[Any], known: Iterable[str]) -> list[Any]:
     """Each key removes one message."""
     remaining, others = Counter(known), []

@@ -7,10 +7,13 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any
 
+from pydantic_core import SchemaValidator
+from pydantic_core import core_schema as schema
+
 from ... import Get, KeyValue, WrongAddress
 from ... import _keys as kv
 from ..._attempts import RETRIED
-from ..._messages import Answer, Call, Request, key_of, query, value_of
+from ..._messages import Answer, Call, Request, key_of, query
 from ..._transactions import transaction
 from .._steps import LARGEST_PAGE, Steps, answer_to, read
 
@@ -132,8 +135,8 @@ def read_singly(keys: Sequence[str]) -> Steps[list[KeyValue | None]]:
 
 
 def _entry(key: str, members: dict[str, Any]) -> KeyValue:
-    decoded = members.get("value_base64")
-    return KeyValue(key, decoded if isinstance(decoded, bytes) else value_of(members), members["revision"])
+    value = members["value"].encode() if "value" in members else members["value_base64"]
+    return KeyValue(key, value, members["revision"])
 
 
 def _size(entry: KeyValue | None) -> int:
@@ -141,8 +144,7 @@ def _size(entry: KeyValue | None) -> int:
 
 
 def _document(response: Answer) -> Any:
-    decode = _decoder()
-    return decode(response.body) if decode else response.json()
+    return _decoder().validate_json(response.body)
 
 
 def _cursor_of(response: Answer) -> str | None:
@@ -152,21 +154,14 @@ def _cursor_of(response: Answer) -> str | None:
 
 
 @cache
-def _decoder() -> Callable[[bytes], Any] | None:
-    """Pydantic, which LangChain installs, decodes JSON and Base64 four times as fast as the standard library."""
-    with suppress(ImportError, ValueError):
-        from pydantic_core import SchemaValidator
-        from pydantic_core import core_schema as schema
+def _decoder() -> SchemaValidator:
+    """Pydantic decodes JSON and Base64 four times as fast as the standard library."""
 
-        def having(**members: Any) -> Any:
-            fields = {name: schema.typed_dict_field(each, required=False) for name, each in members.items()}
-            return schema.typed_dict_schema(fields, extra_behavior="allow", config={"val_json_bytes": "base64"})
+    def having(**members: Any) -> Any:
+        fields = {name: schema.typed_dict_field(each, required=False) for name, each in members.items()}
+        return schema.typed_dict_schema(fields, extra_behavior="allow", config={"val_json_bytes": "base64"})
 
-        entry = having(value_base64=schema.bytes_schema())
-        results = schema.list_schema(having(get=schema.nullable_schema(entry)))
-        entries = schema.list_schema(entry)
-        decode = SchemaValidator(having(entries=entries, changes=entries, results=results)).validate_json
-        # Old versions ignore the setting, or accept only the URL-safe alphabet.
-        if decode(b'{"entries":[{"value_base64":"+/8="}]}') == {"entries": [{"value_base64": b"\xfb\xff"}]}:
-            return decode
-    return None
+    entry = having(value_base64=schema.bytes_schema())
+    results = schema.list_schema(having(get=schema.nullable_schema(entry)))
+    entries = schema.list_schema(entry)
+    return SchemaValidator(having(entries=entries, changes=entries, results=results))

@@ -1,12 +1,10 @@
-"""The vectors of a listing, as one matrix with a row for each. NumPy multiplies it if it is installed."""
+"""The vectors of a listing, as one matrix with a row for each."""
 
-import struct
 from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass
 from functools import cache
 from importlib import import_module
-from itertools import chain, groupby
-from operator import mul
+from itertools import groupby
 from typing import Any
 
 from .._steps import Pacer, Steps
@@ -23,11 +21,11 @@ Scored = tuple[float, Listed]
 
 @cache
 def load_numpy() -> Any:
-    """None if it is not installed."""
+    """Only a store with an index pays for the import."""
     try:
         return import_module("numpy")
-    except ImportError:
-        return None
+    except ImportError as error:
+        raise ImportError("a RaftdStore with an index needs NumPy: pip install 'raftd[langgraph]'") from error
 
 
 class Query:
@@ -35,15 +33,12 @@ class Query:
 
     def __init__(self, vector: Sequence[float]):
         self.dimensions = len(vector)
-        self._numpy = load_numpy()
-        self._vector = self._numpy.array(vector, "<f4") if self._numpy else vector
+        self._vector = load_numpy().array(vector, "<f4")
 
     def scores(self, rows: bytes) -> Sequence[float]:
         """The cosine with each of the packed vectors."""
-        if not self._numpy:
-            return [sum(map(mul, self._vector, row)) for row in struct.iter_unpack(f"<{self.dimensions}f", rows)]
         # One dot product for each row. A matrix product rounds by the row's position, so equal vectors would not tie.
-        products = self._numpy.frombuffer(rows, "<f4").reshape(-1, 1, self.dimensions) @ self._vector
+        products = load_numpy().frombuffer(rows, "<f4").reshape(-1, 1, self.dimensions) @ self._vector
         scores: Sequence[float] = products.ravel()
         return scores
 
@@ -97,11 +92,10 @@ class Matrix:
         for block in self.blocks:
             parts.append(query.scores(block.data))
             yield from pacer.pause()
-        if parts and (numpy := load_numpy()):
-            scores = numpy.concatenate(parts)
-            return self._owners(scores, _descending(numpy, scores))
-        scores = list(chain.from_iterable(parts))
-        return self._owners(scores, sorted(range(len(scores)), key=scores.__getitem__, reverse=True))
+        if not parts:
+            return iter(())
+        scores = load_numpy().concatenate(parts)
+        return self._owners(scores, _descending(scores))
 
     def _owners(self, scores: Sequence[float], order: Iterable[int]) -> Iterator[Scored]:
         seen = set()
@@ -112,7 +106,8 @@ class Matrix:
                     yield float(score), owner
 
 
-def _descending(numpy: Any, scores: Any) -> Iterator[int]:
+def _descending(scores: Any) -> Iterator[int]:
+    numpy = load_numpy()
     position = max(len(scores) - FIRST_ROWS, 0)
     is_high = scores >= numpy.partition(scores, position)[position]
     for rows in map(numpy.flatnonzero, (is_high, ~is_high)):

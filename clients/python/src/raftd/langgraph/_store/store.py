@@ -35,7 +35,7 @@ class RaftdStore(BaseStore):
 
     Filters and vectors are evaluated in the client: the first search reads all items under its prefix, and later ones
     only what has changed. The store caches about `cache_size` bytes for that, 256 MiB by default. Half of it holds the
-    listings: 1 KB for each item, and 4 bytes for each dimension of a vector. Without NumPy, a query is much slower.
+    listings: 1 KB for each item, and 4 bytes for each dimension of a vector.
 
     A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
     unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
@@ -99,8 +99,8 @@ class RaftdStore(BaseStore):
         """Deletes the items that have expired by this machine's clock, and returns how many. It reads all keys
         with their values, and also deletes the heaps that no item uses, including that of an interrupted put.
 
-        With `erase`, it also deletes the uncommitted heaps of an import or a client of 0.10, which fail if they are
-        still running. It then raises Forbidden if the token may not delete every heap of the store."""
+        With `erase`, it also deletes the uncommitted heaps of an import, which fails if it is still running. It then
+        raises Forbidden if the token may not delete every heap of the store."""
         return self._runner.run(self._explicit_sweep(erase))
 
     async def asweep_ttl(self, *, erase: bool = False) -> int:

@@ -1,9 +1,6 @@
-"""A batch of transcript entries as writes.
+"""The ids of transcript entries, which let the SDK retry a batch."""
 
-The SDK forks a transcript with one `append`, and drops a batch that keeps failing. So on a cluster without stages, a
-batch that exceeds one write is split. Every entry has an id, which lets a retry continue where the last one stopped."""
-
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from hashlib import sha256
 from secrets import token_urlsafe
@@ -11,15 +8,8 @@ from secrets import token_urlsafe
 from claude_agent_sdk import SessionStoreEntry
 
 from .. import Message, _json
-from .._conversations import Conversation
-from .._session_views import KnownIds
-from .._session_writes import Write
-from .._stages import StagingUnsupported, batched
-from ._summaries import LARGEST_STATE
 
 MAX_ID_BYTES = 512
-PART_BYTES = 512 * 1024
-"""Of a part with more than one entry."""
 
 
 class Identifier:
@@ -40,24 +30,6 @@ class Identifier:
             with suppress(TypeError, ValueError):
                 self._failed[log] = (_digest(entries), stem)
             raise
-
-
-async def append(
-    log: Conversation, messages: list[Message], complete: Callable[[KnownIds, Write], Awaitable[Write]]
-) -> None:
-    """Writes nothing if an entry is over a limit: the largest part is tried against the limits before the first."""
-    with suppress(StagingUnsupported):
-        return await log.append_new(messages, complete)
-    parts = list(batched(((each, _size(each)) for each in messages), PART_BYTES))
-    largest = max(parts, key=lambda part: sum(map(_size, part)))
-    await log.check_limits(Write(append=largest, set=LARGEST_STATE))
-    for part in parts:
-        await log.append_new(part, complete)
-
-
-def _size(message: Message) -> int:
-    """As raftd counts it."""
-    return len(_json.dumps(message.data).encode()) + len((message.id or "").encode())
 
 
 def _uuid(entry: SessionStoreEntry) -> str | None:
