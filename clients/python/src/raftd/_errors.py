@@ -65,6 +65,17 @@ class ReplyError(Exception):
     """Raise it in the job of a reply to give readers its text as the reason. Of other exceptions they get the name."""
 
 
+class RetryAfter(Exception):
+    """Raise it in a job's handler to be retried after `seconds` instead of the backoff. It counts as a failure."""
+
+    def __init__(self, seconds: float, message: str | None = None):
+        super().__init__(seconds, message)
+        self.seconds = min(max(0.0, float(seconds)), 1e9)
+
+    def __str__(self) -> str:
+        return str(self.args[1] or f"retry in {self.seconds:g} s")
+
+
 class WriterLost(RaftdError):
     """Every entry was delivered, but the log is incomplete: its writer's lease ended before the log was closed."""
 

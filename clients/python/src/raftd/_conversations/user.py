@@ -14,7 +14,6 @@ from .._arguments import check
 from .._async.client import AsyncClient
 from .._errors import Forbidden, RaftdError
 from .._jobs.layout import Layout as QueueLayout
-from .._jobs.layout import position_of
 from .._messages import Call
 from .._operations.files import Files
 from .._operations.steps import answer_to, read_pages
@@ -173,7 +172,7 @@ def remove_jobs(replies: Iterable[sessions.SessionInfo]) -> Generator[Call[Any],
         with suppress(Forbidden):
             for prefix in queue.delayed, queue.ready:
                 for key in (yield from read_pages(kv.revisions(prefix, MAX_PAGE), lambda pair: pair[0])):
-                    doomed.get(position_of(key.removeprefix(prefix))[1], []).append(key)
+                    doomed.get(key.removeprefix(prefix).partition("/")[2], []).append(key)
             for id, keys in doomed.items():
                 yield from answer_to(transaction([Missing(queue.running + id)], [*map(Delete, keys)], []))
 
