@@ -21,6 +21,8 @@ public enum Answer: Sendable {
     case blocks(LoadedBlocks)
     /// A step of an upload or a download is done.
     case done
+    /// The write would succeed. The limit is `--max-session-size`, in bytes.
+    case dryRunPassed(sessionSizeLimit: UInt64?)
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.
     case renewed([UInt64?])
     /// In milliseconds; `UInt64.max` if the countdown has not begun.

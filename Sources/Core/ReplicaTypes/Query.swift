@@ -28,6 +28,8 @@ public enum Query: Sendable {
     case revision
     /// Another query, and the revision of the state that answers it.
     indirect case withRevision(Query)
+    /// The rejection that a write of a session log would get now, or else ``Answer/dryRunPassed``.
+    indirect case dryRun(Operation)
     /// The whole state.
     case snapshot
     /// All access tokens.
@@ -50,7 +52,7 @@ public enum Query: Sendable {
         case .withRevision(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true
         case .heap, .excerpt, .lease: false
-        case .get, .etcd, .etcdKey, .leaseTime, .renew, .regrant, .revision, .snapshot: false
+        case .get, .etcd, .etcdKey, .leaseTime, .renew, .regrant, .revision, .snapshot, .dryRun: false
         }
     }
 }

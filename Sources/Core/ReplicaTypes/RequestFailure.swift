@@ -1,3 +1,5 @@
+public import StateMachine
+
 /// The reason why a request has no result. REST, MCP and etcd's API each translate it with an exhaustive switch.
 public enum RequestFailure: Error, Sendable, Equatable {
     /// The write may or may not have taken effect. All other cases had no effect and never will.
@@ -10,8 +12,8 @@ public enum RequestFailure: Error, Sendable, Equatable {
     case noSpace(reason: String)
     /// The state has reached its size limit.
     case quotaExceeded(reason: String)
-    /// The caller lacks the permission.
-    case forbidden(reason: String)
+    /// The caller lacks the permission. A rule for `resource` would give it.
+    case forbidden(reason: String, resource: AccessRules.Resource? = nil)
     /// No reachable member has the chunk.
     case chunkMissing(reason: String)
 

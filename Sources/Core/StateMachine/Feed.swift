@@ -113,7 +113,7 @@ extension StateMachine {
         }
     }
 
-    private func events(
+    func events(
         in scope: AccessRules.Scope, after position: EventPosition, limit: Int, maxBytes: Int
     ) -> EventPage {
         let kind: [UInt8] =

@@ -68,32 +68,57 @@ extension StateMachine {
         return .session(sessionLogs.delete(name, revision: index, history: &history))
     }
 
-    /// Checks everything before it changes anything. Keys come first, since their events are numbered from 0.
-    private mutating func perform(
-        _ write: SessionWrite, of command: SessionCommand, under claim: LeaseClaim?, _ moment: SessionMoment
-    ) -> Outcome {
+    /// The findings of the checks of a write.
+    private struct WritePlan {
+        /// The log's status before the write; `nil` if the log is absent.
+        var status: SessionStatus?
+        /// The log's state after the write; `nil` if the write leaves it alone.
+        var state: SessionState?
+        /// True if the write was rejected for a stage that can never be appended.
+        var discardsStage: Bool = false
+    }
+
+    /// The outcome that a write of a session log would have now, unless it would succeed.
+    /// - Precondition: `operation` is such a write, with or without a lease.
+    public func rejection(ofSessionWrite operation: Operation, under claim: LeaseClaim? = nil) -> Outcome? {
+        if case .underLease(let claim, _, let inner) = operation {
+            return leases.isHeld(claim) ? rejection(ofSessionWrite: inner, under: claim) : .leaseLost
+        }
+        guard case .session(let command) = operation, case .write(let write) = command.action else {
+            preconditionFailure("only a write of a session log has a dry run")
+        }
+        var plan: WritePlan = WritePlan()
+        return rejection(of: write, of: command, under: claim, &plan)
+    }
+
+    @inline(__always)
+    private func rejection(
+        of write: SessionWrite, of command: SessionCommand, under claim: LeaseClaim?, _ plan: inout WritePlan
+    ) -> Outcome? {
         let name = command.session
         // Not the log itself: a second reference would make the write copy its entries.
         let found = sessionLogs.logs.read(name) {
             (status: $0.status, stateBytes: $0.header.state.byteCount, revision: $0.revision)
         }
+        plan.status = found?.status
         let status = found?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
         if let rejection = status.rejection(of: write, under: claim, isHeld: { leases.isHeld($0) }) {
             return .session(rejection)
         }
         if let mismatch = write.condition.mismatch(with: found?.revision) { return mismatch }
-        var state: SessionState?
         if !write.stateChanges.isEmpty {
             let current = sessionLogs.logs.read(name) { $0.header.state } ?? SessionState()
-            state = current.applying(write.stateChanges, hashesPairs: diskFormat >= .v8)
+            plan.state = current.applying(write.stateChanges, hashesPairs: diskFormat >= .v8)
         }
-        let stateBytes = state?.byteCount ?? found?.stateBytes ?? 0
+        let stateBytes = plan.state?.byteCount ?? found?.stateBytes ?? 0
         guard stateBytes <= SessionState.maximumBytes else {
             return .session(.stateTooLarge(byteCount: UInt64(stateBytes)))
         }
         let stageID = write.staged?.id
-        if let staged = write.staged, let rejection = rejection(of: staged, for: name, truncation: write.truncation) {
+        if let staged = write.staged,
+            let rejection = rejection(of: staged, for: name, truncation: write.truncation, &plan)
+        {
             return .session(rejection)
         }
         if command.sizeLimit != nil {
@@ -105,6 +130,22 @@ extension StateMachine {
             }
             if let rejection { return rejection }
         }
+        return nil
+    }
+
+    /// Checks everything before it changes anything. Keys come first, since their events are numbered from 0.
+    private mutating func perform(
+        _ write: SessionWrite, of command: SessionCommand, under claim: LeaseClaim?, _ moment: SessionMoment
+    ) -> Outcome {
+        let name = command.session
+        let stageID = write.staged?.id
+        var plan: WritePlan = WritePlan()
+        if let rejection = rejection(of: write, of: command, under: claim, &plan) {
+            if plan.discardsStage, let stageID {
+                sessionStages.remove(stageID, of: name, archive: &sessionLogs.archive)
+            }
+            return rejection
+        }
         // Afterwards, so that its blocks never lack a reference.
         defer { if let stageID { sessionStages.remove(stageID, of: name, archive: &sessionLogs.archive) } }
         if !write.keys.isEmpty {
@@ -112,13 +153,14 @@ extension StateMachine {
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
         }
         let written = sessionLogs.write(
-            write, state: state, status: status.after(write, under: claim), to: name, isCreated: found == nil, moment,
+            write, state: plan.state, status: (plan.status ?? .open).after(write, under: claim), to: name,
+            isCreated: plan.status == nil, moment,
             history: &history, stage: { sessionStages.get($0, of: name) })
         return .session(.written(written))
     }
 
-    /// `nil` if the stage can be appended to its log. Discards a stage that never can.
-    private mutating func rejection(of staged: StageReference, for name: [UInt8], truncation: UInt64?)
+    /// `nil` if the stage can be appended to its log.
+    private func rejection(of staged: StageReference, for name: [UInt8], truncation: UInt64?, _ plan: inout WritePlan)
         -> SessionOutcome?
     {
         let stage = sessionStages.get(staged.id, of: name)
@@ -128,7 +170,7 @@ extension StateMachine {
         guard end <= indexes.lowerBound || end == stage.first else { return .indexMismatch(next: end) }
         // Spans cannot follow resident entries, which the log has only if it was rewritten during the staging.
         guard stage.spans.isEmpty || end <= sessionLogs.get(name)?.firstResident ?? end else {
-            sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive)
+            plan.discardsStage = true
             return .stageMismatch(count: nil)
         }
         return nil

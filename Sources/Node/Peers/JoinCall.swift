@@ -39,7 +39,9 @@ struct JoinCall {
 
     /// The remedy if a request for the cluster port has reached a client port.
     static func portAdvice(for response: HTTPClientResponse) -> String? {
-        guard response.status == .notFound, code(of: response) == "not_found" else { return nil }
+        guard response.status == .notFound, ["not_found", "unknown_route"].contains(code(of: response)) else {
+            return nil
+        }
         return "this is a client port: give the member's --cluster-port"
     }
 

@@ -5,14 +5,14 @@ import Startup
 /// The refusal of clients that a port does not serve at all.
 enum PortProtection {
     /// The answer to a client that speaks HTTP at a port with TLS.
-    static let tlsHint: [UInt8] = {
+    static func tlsHint(_ headers: [HTTPHeader] = []) -> [UInt8] {
         let text = "This port requires TLS: begin the address with https://\n"
         var answer: [UInt8] = []
         ResponseEncoder.append(
-            HTTPResponse(.badRequest, contentType: "text/plain", body: Array(text.utf8)), isHead: false,
+            HTTPResponse(.badRequest, contentType: "text/plain", body: Array(text.utf8)), headers, isHead: false,
             connection: .close, to: &answer)
         return answer
-    }()
+    }
 
     /// A port that asks nobody for a proof serves only this machine and private networks.
     /// - Parameter isProtected: true if clients need a token, or nodes a certificate.

@@ -9,28 +9,31 @@ extension APIServer {
     /// Opens a watch. One that starts now, or after what this node has not applied, needs a linearizable read for the current revision.
     func watch(_ request: APIRequest, _ handle: ResponseHandle) throws(APIError) {
         let (scopes, start) = (try Watch.scopes(request), try Watch.start(request))
+        let expands: Bool = try Watch.expands(request)
+        func begin(after position: EventPosition, index: UInt64? = nil) {
+            let watch: Watch = Watch(scopes, after: position, index: index, expands: expands)
+            open(watch, for: request.caller, tellsPlace: start == .now, handle)
+        }
         try streams.checkRoom()
         switch start {
-        case .after(let position):
-            return open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
-        case .resume(let position) where position.revision <= replica.stateMachine.lastApplied:
-            return open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
+        case .after(let position): return begin(after: position)
+        case .resume(let position, let index) where position.revision <= replica.stateMachine.lastApplied:
+            return begin(after: position, index: index)
         case .now, .resume: break
         }
-        replica.readBarrier { [self] result in
+        replica.readBarrier { result in
             let revision: UInt64
             switch result {
             case .success(let applied): revision = applied
             case .failure(let failure): return handle.respond(APIError(failure).response)
             }
-            guard case .resume(let position) = start else {
-                return open(
-                    Watch(scopes, after: .endOf(revision: revision)), for: request.caller, tellsPlace: true, handle)
+            guard case .resume(let position, let index) = start else {
+                return begin(after: .endOf(revision: revision))
             }
             guard position.revision <= revision else {
                 return handle.respond(Watch.neverReached(position, revision: revision).response)
             }
-            open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
+            begin(after: position, index: index)
         }
     }
 

@@ -98,7 +98,8 @@ final class APIServer {
         server.connectionLimitAdvice = connections.advice
         server.maxLingering = connections.lingering
         server.admission = PortProtection.admission(options.security, isProtected: { [replica] in replica.isClosed })
-        server.plainText = .refuse(answer: PortProtection.tlsHint)
+        server.responseHeaders = Routes.clientPortHeaders
+        server.plainText = .refuse(answer: PortProtection.tlsHint(Routes.clientPortHeaders))
         server.servesHTTP2 = true
         server.maxLargeBodies = 8
         server.http2Service = GRPCChannel.service(of: etcd)
@@ -122,7 +123,7 @@ final class APIServer {
         let hasAuthority = options.security.clusterAuthority != nil
         server.admission = PortProtection.admission(options.security, isProtected: { hasAuthority })
         // While a cluster goes over to TLS, some of its nodes still speak without.
-        server.plainText = options.security.isInsecure ? .accept : .refuse(answer: PortProtection.tlsHint)
+        server.plainText = options.security.isInsecure ? .accept : .refuse(answer: PortProtection.tlsHint())
         clusterPort = port
         serve(.cluster, on: port, server)
         port.onClientGone = { [unowned self] tag in
@@ -156,7 +157,9 @@ final class APIServer {
         options.refusal = { [unowned self] error, request in
             if [.unauthorized, .forbidden].contains(error.status) { replica.audit(.refused(error.message)) }
             if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }
-            guard let request, routes.speaksJSONRPC(request.route) else { return error.response }
+            guard let request, routes.speaksJSONRPC(request.route) else {
+                return routes.response(to: error, of: request)
+            }
             return sse?.refuse(request, APIError(error)) ?? MCPEndpoint.response(to: error, of: request)
         }
         server.replace(options: options, idleMilliseconds: APIServer.idleMilliseconds) {

@@ -23,14 +23,15 @@ final class StartupPorts {
         progress: @escaping () -> String
     ) throws(StartFailure) {
         let open = {
-            (address: SocketAddress, connections: Int, tls: TLSContext?, servesHTTP2: Bool) throws(ReactorError) in
+            (address: SocketAddress, connections: Int, tls: TLSContext?, isClientPort: Bool) throws(ReactorError) in
             var settings = HTTPServerOptions()
             settings.maxConnections = connections
             settings.maxLingering = limit.lingering
-            settings.servesHTTP2 = servesHTTP2
+            settings.servesHTTP2 = isClientPort
+            if isClientPort { settings.responseHeaders = Routes.clientPortHeaders }
             settings.policy = { [origins = options.originValidator] request, _ in
                 var policy = StartupPorts.policy(for: request, progress())
-                if servesHTTP2 { policy.responseHeaders = origins.sharingHeaders(for: request) }
+                if isClientPort { policy.responseHeaders = origins.sharingHeaders(for: request) }
                 return policy
             }
             let server = try HTTPServer(on: loop, address: address, options: settings) { request, handle in

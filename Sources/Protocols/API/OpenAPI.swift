@@ -16,7 +16,8 @@ enum OpenAPI {
         (--http-port or --sse-port), the `cluster` port (--cluster-port) or both. Its `x-access` says whom it serves \#
         once the cluster has tokens: `everybody`, a `token` whose rules cover the request, a token with `metrics` \#
         access, an `administrator`, or also the `joining-node`. The routes that only nodes call are internal, and not \#
-        described.\n\nHEAD works wherever GET does, except for MCP. Any request may also fail with the shared \#
+        described.\n\nEvery response of the client port has the header `Raftd-Version`, with the node's release. \#
+        HEAD works wherever GET does, except for MCP. Any request may also fail with the shared \#
         responses 405, 417, 501 and 505.",
             "license": {"name": "Apache 2.0", "identifier": "Apache-2.0"}},
          "security": [{"bearer": []}, {"certificate": []}, {}]}

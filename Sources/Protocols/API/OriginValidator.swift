@@ -79,8 +79,8 @@ public struct OriginValidator: Sendable {
             "Access-Control-Expose-Headers",
             """
             Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-First-Index, \
-            Raftd-Revision, Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, Stream-Cursor, \
-            Stream-Next-Offset, Stream-Stopped, Stream-Up-To-Date, Stream-Writer
+            Raftd-Revision, Raftd-Version, Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, \
+            Stream-Cursor, Stream-Next-Offset, Stream-Stopped, Stream-Up-To-Date, Stream-Writer
             """
         ),
     ]

@@ -7,6 +7,9 @@ public struct Routes: Sendable {
     /// The size limit of an operator's request, in bytes.
     private static let administrationBytes = 16 << 10
 
+    /// The headers of every response of the client port, by which a client recognizes it.
+    public static let clientPortHeaders: [HTTPHeader] = [HTTPHeader("Raftd-Version", Version.current)]
+
     private let routes: [Route]
     /// By the raw value of a method: the places of the routes that take it.
     private let places: [[Int]]
@@ -86,6 +89,22 @@ public struct Routes: Sendable {
         case .administration: Routes.administrationBytes
         case .frame: PeerCodec.maximumFrameSize
         }
+    }
+
+    /// The response to a request that was rejected before its body had arrived.
+    /// - Parameter request: `nil` if its head is malformed.
+    public func response(to error: HTTPParseError, of request: HTTPRequest?) -> HTTPResponse {
+        guard error.status == .contentTooLarge, let request, let route = request.route.map({ routes[$0] }) else {
+            return error.response
+        }
+        var error: HTTPParseError = error
+        error.fields =
+            switch route.takes(request.method) ? route.body : nil {
+            case .conversation: [.limit(UInt64(maxAppendSize), option: "--max-append-size")]
+            case .value: [.limit(UInt64(maxValueSize), option: "--max-value-size")]
+            default: [.limit(UInt64(policy(for: request).bodyBytes))]
+            }
+        return error.response
     }
 
     /// True if errors of a route are sent as JSON-RPC errors.
@@ -201,8 +220,13 @@ public struct Routes: Sendable {
             )
         }
         let hint = routes.contains { $0.path.hasSlashInName(request) } ? "; a / in a name is written %2F" : ""
-        return APIError(
-            .notFound, "not_found", "there is nothing at this path\(hint); see \(paths.joined(separator: ", "))")
+        let message: String = "there is nothing at this path\(hint); see \(paths.joined(separator: ", "))"
+        let fields: [ErrorField] = [.port(isOpenToPages ? "client" : "cluster")]
+        // The Python client of the last release recognizes an address with a wrong path by this code.
+        if request.method == .get, request.path.reversed().starts(with: "/v1/txn".utf8.reversed()) {
+            return APIError(.notFound, "not_found", message, fields: fields)
+        }
+        return APIError(.notFound, "unknown_route", message, fields: fields)
     }
 
     /// The methods of the request's path, in the format of the `Allow` header; empty for an unknown path.

@@ -48,7 +48,7 @@ extension Routes {
                 parameters: [.prefix, .changeCursor, .fromRevision, .limit]),
             Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
-                parameters: [.prefix, .session, .sessions, .heaps, .fromRevision]),
+                parameters: [.prefix, .session, .sessions, .heaps, .fromRevision, .expand]),
 
             // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
             Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil, else: etcdGuard),
@@ -64,7 +64,9 @@ extension Routes {
                 read, "/v1/search", .permitted, .ask(Search.page),
                 parameters: [.text, .match, .prefix, .startAfter, .limit, .consistency]),
             Route(read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency]),
-            Route([.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation, if: .all),
+            Route(
+                [.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation,
+                parameters: [.dryRun, .info], if: .all),
             Route([.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete), if: .all),
             Route(
                 [.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix],

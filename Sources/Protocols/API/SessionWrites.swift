@@ -36,7 +36,53 @@ public enum SessionWrites {
         }
         try Transactions.check(write.keys, request)
         try checkAppendSize(write.byteCount, request)
-        return try Self.write(.write(write), request, "")
+        let call: APICall = try Self.write(.write(write), request, "")
+        return request.parameters.count == 0 ? call : try applyingQuery(of: request, to: call)
+    }
+
+    /// Makes the write a dry run, or adds the log's summary to its success, as the parameters ask.
+    private static func applyingQuery(of request: APIRequest, to write: APICall) throws(APIError) -> APICall {
+        var call: APICall = write
+        let isDryRun: Bool = try request.flag("dry_run") ?? false
+        if isDryRun, case .write(let operation, _) = write.question {
+            call = APICall(.read(.dryRun(try request.underLease(operation)), .linearizable), written)
+        }
+        guard try request.flag("info") == true else { return call }
+        let summary: Query = .session(.summary(session: try request.name()))
+        call.followUp = { result in
+            switch result {
+            case .outcome(.session(.written)), .dryRunPassed: break
+            default: return nil
+            }
+            // A dry run has just brought this node up to date.
+            return APICall(.read(summary, isDryRun ? .stale : .linearizable)) { answer in
+                // The write has succeeded, so a failed read only omits `info`.
+                guard case .session(.summary(let found)) = answer else { return written(result) }
+                return success(result, reserving: 480 + answer.byteCount) { json in
+                    json.pair("info", found) { found, json in json.object { $0.pairs(of: found) } }
+                }
+            }
+        }
+        return call
+    }
+
+    /// - Parameter more: writes further members.
+    @inline(__always)
+    private static func success(
+        _ answer: Answer, reserving capacity: Int = 64, _ more: (inout JSONWriter) -> Void = { _ in }
+    ) -> HTTPResponse {
+        var headers: [HTTPHeader] = []
+        let body: [UInt8] = .object(reserving: capacity) { json in
+            if case .outcome(.session(.written(let written))) = answer {
+                json.pairs(of: written)
+                headers = [.entityTag(written.revision)]
+            } else if case .dryRunPassed(let limit) = answer {
+                json.pair("dry_run", true)
+                json.pair("limit", limit) { $1.value($0) }
+            }
+            more(&json)
+        }
+        return .json(.ok, body, headers: headers)
     }
 
     static func stage(_ request: APIRequest) throws(APIError) -> APICall {
@@ -58,9 +104,10 @@ public enum SessionWrites {
 
     private static func checkAppendSize(_ byteCount: Int, _ request: APIRequest) throws(APIError) {
         guard byteCount <= request.maxAppendSize else {
-            throw APIError(
-                .contentTooLarge, "value_too_large",
-                "the write has \(byteCount) bytes; --max-append-size allows \(request.maxAppendSize)")
+            throw .tooLarge(
+                code: "value_too_large",
+                "the write has \(byteCount) bytes; --max-append-size allows \(request.maxAppendSize)",
+                limit: request.maxAppendSize, option: "--max-append-size")
         }
     }
 
@@ -152,7 +199,10 @@ public enum SessionWrites {
     }
 
     @Sendable private static func written(_ answer: Answer) -> HTTPResponse {
-        guard case .outcome(.session(let outcome)) = answer else { return answer.refusal }
+        guard case .outcome(.session(let outcome)) = answer else {
+            if case .dryRunPassed = answer { return success(answer) }
+            return answer.refusal
+        }
         switch outcome {
         case .appended(let index, let revision):
             return .object(.created) { json in
@@ -178,9 +228,7 @@ public enum SessionWrites {
                 json.pair("removed", removed)
             }
         case .deleted(let revision, let deleted): return .deleted(revision, deleted)
-        case .written(let written):
-            return .json(
-                .ok, .object(reserving: 160) { $0.pairs(of: written) }, headers: [.entityTag(written.revision)])
+        case .written: return success(answer, reserving: 160)
         case .revisionMismatch(let current):
             let body: [UInt8] = .error(outcome.rejection ?? "", code: "revision_mismatch") { json in
                 json.pair("revision", current) { $1.value($0) }
@@ -192,8 +240,13 @@ public enum SessionWrites {
                 json.pair("count", count) { $1.value($0) }
             }
             return .json(.conflict, body)
-        case .stateTooLarge: return APIError(.contentTooLarge, "state_too_large", outcome.rejection ?? "").response
-        case .logTooLarge: return APIError(.contentTooLarge, "log_too_large", outcome.rejection ?? "").response
+        case .stateTooLarge:
+            return APIError.tooLarge(code: "state_too_large", outcome.rejection ?? "", limit: SessionState.maximumBytes)
+                .response
+        case .logTooLarge(_, let limit):
+            return APIError.tooLarge(
+                code: "log_too_large", outcome.rejection ?? "", limit: limit, option: "--max-session-size"
+            ).response
         case .logClosed: return APIError(.conflict, "log_closed", outcome.rejection ?? "").response
         case .logHasWriter: return APIError(.conflict, "log_has_writer", outcome.rejection ?? "").response
         case .logTruncated: return APIError(.conflict, "log_truncated", outcome.rejection ?? "").response

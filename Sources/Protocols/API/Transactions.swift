@@ -37,7 +37,9 @@ public enum Transactions {
         for branch in [transaction.then, transaction.otherwise] { try checkValues(branch, request) }
         let (bytes, allowed) = (transaction.byteCount, maxContentSize(request.maxValueSize))
         guard bytes <= allowed else {
-            throw .tooLarge("keys and values have \(bytes) bytes together; --max-value-size allows \(allowed)")
+            throw .tooLarge(
+                code: "txn_too_large",
+                "keys and values have \(bytes) bytes together; --max-value-size allows \(allowed)", limit: allowed)
         }
         for branch in [transaction.then, transaction.otherwise] { try checkKeys(branch) }
     }

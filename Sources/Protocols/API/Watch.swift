@@ -10,8 +10,8 @@ public final class Watch: EventSource {
         /// After all writes that were acknowledged when the request arrived.
         case now
         case after(EventPosition)
-        /// After the last event that the client has received.
-        case resume(EventPosition)
+        /// After the last event that the client has received. With `index`, that was this entry of a batch.
+        case resume(EventPosition, index: UInt64? = nil)
     }
 
     /// The number of events read at once.
@@ -28,9 +28,21 @@ public final class Watch: EventSource {
     /// The archived blocks for the next step.
     private var loaded: Result<LoadedBlocks, RequestFailure>?
 
-    public init(_ scopes: [AccessRules.Scope], after position: EventPosition) {
+    /// True if each entry of a batch, which a staged write adds, is an event.
+    private let expands: Bool
+    /// The batch at `position`, until its last entry is sent.
+    private var batch: FeedBatch?
+    /// The last entry that the client has of the batch in which it resumes.
+    private let resumed: (batch: EventPosition, index: UInt64)?
+
+    /// - Parameter index: if given, the watch begins within the batch at `position`, after this entry.
+    public init(
+        _ scopes: [AccessRules.Scope], after position: EventPosition, index: UInt64? = nil, expands: Bool = false
+    ) {
         self.scopes = scopes
-        self.position = position
+        self.position = index == nil ? position : position.previous
+        self.expands = expands
+        resumed = index.map { (position, $0) }
     }
 
     // MARK: The request
@@ -65,6 +77,12 @@ public final class Watch: EventSource {
     /// `Last-Event-ID` takes precedence over the query, since a client that reconnects repeats its first URL.
     /// - Throws: 400 for a malformed position.
     public static func start(_ request: APIRequest) throws(APIError) -> Start {
+        let parts: [Substring] = request.http.headers.first("last-event-id")?.split(separator: "+", maxSplits: 1) ?? []
+        if parts.count == 2, let position = EventPosition(id: String(parts[0])),
+            let index = Decimal.number(String(parts[1]))
+        {
+            return .resume(position, index: index)
+        }
         if let position = try request.http.lastEventID() { return .resume(position) }
         guard let value = request.parameters.first("from_revision") else { return .now }
         let text = String(decoding: value, as: UTF8.self)
@@ -73,6 +91,9 @@ public final class Watch: EventSource {
         }
         return .after(.endOf(revision: revision == 0 ? 0 : revision - 1))
     }
+
+    /// The parameter `expand`.
+    public static func expands(_ request: APIRequest) throws(APIError) -> Bool { try request.flag("expand") ?? false }
 
     /// The error response if events after the start are no longer stored; `nil` if all are there.
     public func refusal(_ state: StateMachine) -> HTTPResponse? {
@@ -110,25 +131,54 @@ public final class Watch: EventSource {
 
     public func next(_ state: StateMachine, now _: UInt64) -> EventStep {
         let end = EventPosition.endOf(revision: state.lastApplied)
-        guard position < end else { return .events([], then: .nothing) }
+        guard position < end || batch != nil else { return .events([], then: .nothing) }
         let blocks: LoadedBlocks
         do { blocks = try loaded.take()?.get() ?? [:] } catch {
             return .end(ServerSentEvents.error(APIError(error).response.body))
         }
-        switch state.feed(of: scopes, after: position, limit: Watch.maxEvents, maxBytes: Watch.maxBytes, loaded: blocks)
-        {
+        let batchEnd: UInt64? = batch?.indexes.upperBound
+        let page: FeedPage =
+            batch?.next(in: state, limit: Watch.maxEvents, maxBytes: Watch.maxBytes, loaded: blocks)
+            ?? state.feed(of: scopes, after: position, limit: Watch.maxEvents, maxBytes: Watch.maxBytes, loaded: blocks)
+        switch page {
         case .archived(let needed): return .archived(needed) { [self] in loaded = $0 }
         case .belowFloor(let floor):
             return .end(ServerSentEvents.error(Watch.belowFloor(floor, revision: state.lastApplied)))
         case .page(let all, let next):
-            let events = all.filter { !Watch.isJobRecord($0.content) }
-            position = max(position, next)
+            if batch?.indexes.isEmpty == true { batch = nil }
+            let events: [FeedEvent] = advance(over: all, to: next)
             let byteCount: Int = events.reduce(0) { $0 + Watch.payloadBytes(of: $1.content) }
             guard byteCount <= 2 * Watch.maxBytes else {
-                return .largeEvents(byteCount: byteCount) { Watch.text(of: events) }
+                return .largeEvents(byteCount: byteCount) { Watch.text(of: events, batchEnd: batchEnd) }
             }
-            return .events(Watch.text(of: events), then: position < end ? .more : .nothing)
+            return .events(
+                Watch.text(of: events, batchEnd: batchEnd), then: position < end || batch != nil ? .more : .nothing)
         }
+    }
+
+    /// Moves the position to `next`, or only to the first batch that is to be expanded.
+    /// - Returns: the events to send up to there.
+    private func advance(over page: [FeedEvent], to next: EventPosition) -> [FeedEvent] {
+        var events: [FeedEvent] = []
+        events.reserveCapacity(page.count)
+        for event in page where !Watch.isJobRecord(event.content) {
+            guard case .entries(let session, var indexes) = event.content else {
+                events.append(event)
+                continue
+            }
+            if let resumed, resumed.batch == event.position, resumed.index >= indexes.lowerBound {
+                guard resumed.index < indexes.upperBound - 1 else { continue }
+                indexes = resumed.index + 1..<indexes.upperBound
+            }
+            if expands {
+                batch = FeedBatch(of: session, indexes, at: event.position)
+                position = event.position
+                return events
+            }
+            events.append(FeedEvent(position: event.position, .entries(session: session, indexes)))
+        }
+        position = max(position, next)
+        return events
     }
 
     private static func payloadBytes(of content: FeedEvent.Content) -> Int {
@@ -140,9 +190,17 @@ public final class Watch: EventSource {
         }
     }
 
-    private static func text(of events: [FeedEvent]) -> [UInt8] {
+    /// - Parameter batchEnd: the index after the batch, if the events are its entries. The id of each but the last ends
+    ///   in `+INDEX`.
+    private static func text(of events: [FeedEvent], batchEnd: UInt64?) -> [UInt8] {
         var text: [UInt8] = []
-        for event in events { append(event, to: &text) }
+        for event in events {
+            if let batchEnd, case .entry(_, let index, _) = event.content, index + 1 < batchEnd {
+                append(event, idSuffix: "+\(index)", to: &text)
+            } else {
+                append(event, to: &text)
+            }
+        }
         return text
     }
 
@@ -155,12 +213,12 @@ public final class Watch: EventSource {
         }
     }
 
-    static func append(_ event: FeedEvent, to text: inout [UInt8]) {
+    static func append(_ event: FeedEvent, idSuffix: String = "", to text: inout [UInt8]) {
         let data = [UInt8].object(reserving: 128) { json in
             write(event.content, to: &json)
             json.pair("revision", event.position.revision)
         }
-        ServerSentEvents.append(name(of: event.content), id: event.position, data: data, to: &text)
+        ServerSentEvents.append(name(of: event.content), id: event.position, idSuffix: idSuffix, data: data, to: &text)
     }
 
     private static func name(of content: FeedEvent.Content) -> String {

@@ -69,7 +69,10 @@ extension HTTPResponse {
     /// The code of a body `{"error": …, "code": …}`; `nil` when it has another shape or tells nothing.
     public func errorCode() throws -> String? {
         let object = try json().object
-        guard object?.members.map(\.key) == ["error", "code"], object?["error"]?.string?.isEmpty == false else {
+        guard let names = object?.members.map(\.key), names.starts(with: ["error", "code"]),
+            names.dropFirst(2).allSatisfy(["limit", "option", "resource", "port"].contains),
+            object?["error"]?.string?.isEmpty == false
+        else {
             return nil
         }
         return object?["code"]?.string

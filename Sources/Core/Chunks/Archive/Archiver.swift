@@ -202,11 +202,16 @@ public struct Archiver {
         settings.archive.isEnabled && obstacle == nil ? state.archivableBytes : 0
     }
 
+    /// True if archiving can make space for a write that exceeds the state limit.
+    public func canMakeSpace(for growth: Int, in state: borrowing StateMachine, limit: UInt64) -> Bool {
+        let reclaimable: Int = reclaimableBytes(of: state)
+        return reclaimable > 0 && state.contentBytes - reclaimable + growth <= limit
+    }
+
     /// Makes space for a write that exceeds the state limit.
     /// - Returns: false if that cannot succeed.
     public mutating func requestSpace(for growth: Int, in state: borrowing StateMachine, limit: UInt64) -> Bool {
-        let reclaimable: Int = reclaimableBytes(of: state)
-        guard reclaimable > 0, state.contentBytes - reclaimable + growth <= limit else { return false }
+        guard canMakeSpace(for: growth, in: state, limit: limit) else { return false }
         demand = max(demand, growth)
         wake()
         return true

@@ -90,12 +90,31 @@ extension Replica {
     /// The reason why an operation may not enlarge the state; `nil` if it may.
     func quotaRefusal(of operation: Operation) -> QuotaRefusal? {
         let growth = operation.byteCount + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
-        guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
-            stateMachine.mayGrow(by: operation)
-        else { return nil }
-        if requestSpace(for: growth) { return .archiving }
+        let size: UInt64 = UInt64(admission.contentBytes + backlog + growth)
+        guard size > admission.stateLimit, stateMachine.mayGrow(by: operation) else { return nil }
+        return requestSpace(for: growth) ? .archiving : quotaRefusal(of: operation, growingTo: size)
+    }
+
+    /// The answer to ``Query/dryRun(_:)``. Only the leader knows the members' disk space, so that is not checked.
+    func dryRun(_ operation: Operation) -> Answer {
+        // `admission` lacks the entries that were applied in this turn.
+        let size: UInt64 = UInt64(stateMachine.contentBytes + operation.byteCount)
+        if size > admission.stateLimit, stateMachine.mayGrow(by: operation),
+            !archiver.canMakeSpace(for: operation.byteCount, in: stateMachine, limit: admission.stateLimit),
+            case .full(let reason) = quotaRefusal(of: operation, growingTo: size)
+        {
+            return .failed(.quotaExceeded(reason: reason))
+        }
+        let limit: UInt64? = settings.maxSessionSize
+        let rejection: Outcome? = stateMachine.rejection(
+            ofSessionWrite: limit.map(operation.limitingSessionSize) ?? operation)
+        return rejection.map(Answer.outcome) ?? .dryRunPassed(sessionSizeLimit: limit)
+    }
+
+    /// - Parameter size: of the state with the operation, in bytes. It exceeds the limit.
+    private func quotaRefusal(of operation: Operation, growingTo size: UInt64) -> QuotaRefusal? {
         // The old entries of a log stay until its smaller replacement is complete.
-        let excess: UInt64 = UInt64(admission.contentBytes + backlog + growth) - admission.stateLimit
+        let excess: UInt64 = size - admission.stateLimit
         if excess <= admission.stateLimit / 2, stateMachine.shrinksLog(by: operation) { return nil }
         let cause = archiver.reasonForFullState(stateMachine).map { "; \($0)" } ?? ""
         return .full(

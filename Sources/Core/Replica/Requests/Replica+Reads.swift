@@ -291,6 +291,7 @@ extension Replica {
         case .etcdKey(let key): .etcdKey(stateMachine.etcdKey(key), revision: stateMachine.etcdRevision)
         case .etcd(let operation): stateMachine.keyspace.answer(operation)
         case .revision: .revision(stateMachine.lastApplied)
+        case .dryRun(let operation): dryRun(operation)
         default: state.read { $0.answer(query, ending: ending) }
         }
     }

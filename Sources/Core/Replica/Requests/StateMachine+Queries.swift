@@ -32,6 +32,8 @@ extension StateMachine {
         case .etcdKey(let key): .etcdKey(etcdKey(key), revision: etcdRevision)
         case .revision: .revision(lastApplied)
         case .withRevision(let query): .withRevision(answer(query, loaded: loaded), lastApplied)
+        case .dryRun(let operation):
+            rejection(ofSessionWrite: operation).map(Answer.outcome) ?? .dryRunPassed(sessionSizeLimit: nil)
         case .snapshot: .snapshot(self)
         case .tokens: .tokens(allTokens, isClosed: isClosed)
         }

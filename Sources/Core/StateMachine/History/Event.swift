@@ -13,6 +13,13 @@ public struct EventPosition: Sendable, Equatable, Comparable, CustomStringConver
     /// The place of the next change of the same revision.
     var next: EventPosition { EventPosition(revision: revision, number: number + 1) }
 
+    /// The last position before this one, if there is any.
+    public var previous: EventPosition {
+        number > 0
+            ? EventPosition(revision: revision, number: number - 1)
+            : revision > 0 ? .endOf(revision: revision - 1) : self
+    }
+
     /// The position after all changes of a revision.
     public static func endOf(revision: UInt64) -> EventPosition { EventPosition(revision: revision, number: .max) }
 

@@ -33,7 +33,7 @@ extension HTTP2Exchange {
         discardRequest()
         server.counters.count(response.status)
         let head: HTTP2Fields = HTTP2Fields(
-            ResponseEncoder.fields(of: response, responseHeaders, server.date, length: length))
+            ResponseEncoder.fields(of: response, responseHeaders, server.commonHeaders, length: length))
         stage = hasBody && !isHead ? .streaming : .answered
         if stage == .streaming { session.write([], to: stream, head: head) } else { session.finish(stream, head) }
     }

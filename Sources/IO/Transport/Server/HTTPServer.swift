@@ -36,7 +36,7 @@ public final class HTTPServer {
     let loop: EventLoop
     private(set) var options: HTTPServerOptions
     private(set) var handler: Handler
-    let date = DateHeader()
+    let commonHeaders: CommonHeaders = CommonHeaders()
 
     /// Nil once the port is closed.
     private var listener: TCPListener?
@@ -70,7 +70,7 @@ public final class HTTPServer {
         self.address = address
         workers = loop.workers
         budget = HTTPServer.budget(for: options, workers)
-        date.set(secondsSince1970: HTTPServer.secondsSince1970)
+        updateCommonHeaders()
         let listener = try TCPListener(on: loop, address: address) { [weak self] tcp in
             guard let self else { return tcp.close() }
             accept(tcp)
@@ -87,6 +87,7 @@ public final class HTTPServer {
         self.options = options
         self.handler = handler
         budget = HTTPServer.budget(for: options, workers)
+        updateCommonHeaders()
         retireConnections(idleMilliseconds: idleMilliseconds)
     }
 
@@ -213,10 +214,12 @@ public final class HTTPServer {
         return true
     }
 
-    private static var secondsSince1970: UInt64 { UInt64(max(0, time(nil))) }
+    private func updateCommonHeaders() {
+        commonHeaders.set(secondsSince1970: UInt64(max(0, time(nil))), constant: options.responseHeaders)
+    }
 
     private func sweep() {
-        date.set(secondsSince1970: HTTPServer.secondsSince1970)
+        updateCommonHeaders()
         let now = loop.nowNanoseconds
         for session in sessions { session.sweep(now: now) }
     }

@@ -5,6 +5,8 @@ public import Reactor
 public struct HTTPServerOptions {
     public var limits = HTTPLimits()
     public var timeouts = ServerTimeouts()
+    /// Added to every response, also to the rejection of a connection or of a malformed request.
+    public var responseHeaders: [HTTPHeader] = []
     /// The maximum number of connections; further ones get 503 `overloaded` and are closed.
     public var maxConnections = 4096
     /// Appended to the message for a connection beyond the limit.

@@ -75,7 +75,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         }
         connection = ServerConnection(
             limits: options.limits, timeouts: options.timeouts, policy: policy, refusal: options.refusal,
-            date: server.date, now: now
+            commonHeaders: server.commonHeaders, now: now
         )
         opening = options.servesHTTP2 ? ([], options) : nil
         stalledSince = now
@@ -98,7 +98,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     /// Refuses the connection: sends the response and closes.
     func refuse(_ response: HTTPResponse) {
         var output: [UInt8] = []
-        ResponseEncoder.append(response, [], server.date, isHead: false, connection: .close, to: &output)
+        ResponseEncoder.append(response, [], server.commonHeaders, isHead: false, connection: .close, to: &output)
         server.counters.count(response.status)
         write(output)
         linger()

@@ -56,7 +56,7 @@ extension ReplicaClient {
             return AdmittedRequest(admitted, by: caller)
         } catch {
             audit(.refused(error.description))
-            throw .forbidden(reason: error.description)
+            throw .forbidden(reason: error.description, resource: error.resource)
         }
     }
 

@@ -49,9 +49,10 @@ public struct UploadCall: Sendable {
     /// - Throws: 413 if a heap may not have so many bytes.
     public func checkSize(_ bytes: UInt64) throws(APIError) {
         guard bytes > maxSize else { return }
-        throw APIError(
-            .contentTooLarge, "heap_too_large",
-            "the contents have \(bytes) bytes or more; --max-heap-size allows \(maxSize). Nothing was changed")
+        throw .tooLarge(
+            code: "heap_too_large",
+            "the contents have \(bytes) bytes or more; --max-heap-size allows \(maxSize). Nothing was changed",
+            limit: maxSize, option: "--max-heap-size")
     }
 
     /// - Throws: 400 if the client has sent another digest.
@@ -112,7 +113,8 @@ enum ContentsWrites {
                 let limits = "\(maxSize) bytes (--max-heap-size) in \(Manifest.maximumChunks) chunks"
                 return .error(
                     .contentTooLarge, code: "heap_too_large",
-                    message: "the parts have \(size) bytes in \(chunks) chunks; a heap may have \(limits)")
+                    message: "the parts have \(size) bytes in \(chunks) chunks; a heap may have \(limits)",
+                    fields: size > maxSize ? [.limit(maxSize, option: "--max-heap-size")] : [])
             default: return written(answer)
             }
         }

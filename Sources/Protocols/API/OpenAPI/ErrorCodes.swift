@@ -36,7 +36,7 @@ enum ErrorCodes {
         digest_mismatch | 400 | The body does not match `Repr-Digest` or `Content-Digest` | Check the digest and upload again
         duplicate_key | 400 | A key appears twice in one branch of a transaction | Use each key once per branch
         expectation_failed | 417 | `Expect` is not `100-continue` | Remove the header
-        forbidden | 403 | The token does not permit this request | Use a token whose rules cover it
+        forbidden | 403 | The token does not permit this request. The body may have `resource` | Use a token whose rules cover it
         head_mismatch | 412 | `expected_head` is not the latest output heap. The body has `head` | Read the new \
         entries, then retry
         headers_too_large | 431 | The request has too many or too large headers | Send fewer or smaller headers
@@ -103,8 +103,8 @@ enum ErrorCodes {
         `text/event-stream`
         not_committed | 409 | The Raft log does not reach the entry | Check the index and the cluster
         not_due | 409 | No scheduled backup is due yet | Skip this run
-        not_found | 404 503 | With `Raftd-Absent`, the resource does not exist; without it, the path is unknown. \
-        503: a membership change names an unknown member | Check the name, the path and the port
+        not_found | 404 503 | The resource that `Raftd-Absent` names does not exist, or a membership change was sent to \
+        a client port. 503: it names an unknown member | Check the name and the port
         not_implemented | 501 | The request uses `CONNECT`, or a transfer coding other than `chunked` | Fix the \
         client or the proxy
         origin_not_allowed | 403 | A web page from another origin called the node | Add the origin to \
@@ -148,6 +148,8 @@ enum ErrorCodes {
         `Authorization: Bearer`
         unavailable | 503 | The node has no leader, is starting or stopping, or cannot reach the data | Retry after \
         `Retry-After`, or fail over to another node
+        unknown_route | 404 | The port has no such path. The body has `port`: `client` or `cluster` | Check the address, \
+        and that a proxy passes on %2F unchanged
         unsupported_media_type | 415 | `Content-Type` is wrong, or an upload has a `Content-Encoding` | Send JSON as \
         `application/json`, and uploads unencoded
         uri_too_long | 414 | The request line is too long | Shorten the path or the query

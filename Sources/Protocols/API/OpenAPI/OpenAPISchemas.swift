@@ -15,7 +15,12 @@ enum OpenAPISchemas {
             "description": "Any text of 1 to \#(Name.maximumCount) bytes of UTF-8."},
          "Key": {"type": "string", "minLength": 1, "maxLength": \#(Key.maximumCount), "pattern": "^[^\\u0000]+$",
             "description": "Any text of 1 to \#(Key.maximumCount) bytes of UTF-8 without NUL."},
-         "Error": {"fields": {"error": "string", "code": "ErrorCode"}},
+         "Error": {"fields": {"error": "string", "code": "ErrorCode",
+            "limit?": {"type": "integer", "minimum": 0, "description": "With status 413: the limit in bytes."},
+            "option?": {"type": "string", "description": "The node's option that sets `limit`, if there is one."},
+            "resource?": {"enum": ["kv", "sessions", "heaps", "leases"],
+                "description": "With `forbidden`: the kind of rule that the token lacks."},
+            "port?": {"enum": ["client", "cluster"], "description": "With `unknown_route`: the port that responds."}}},
          "Done": {"fields": {"ok": {"const": true}}},
          "Written": {"fields": {"revision": "count"}},
          "Deleted": {"fields": {"revision": "count", "deleted": "boolean"}}}
@@ -81,7 +86,6 @@ enum OpenAPISchemas {
 
     private static let stagedTime: String = #""timestamp?": {"anyOf": ["time", "null"]}"#
 
-    /// No operation refers to `HeadMismatch`: it is release 0.1's name for a `Mismatch`, kept for generated clients.
     private static let sessions: String = """
         {"Session": {"fields": {\(sessionFields), "state": "object"}},
          "Sessions": {"fields": {
@@ -103,8 +107,11 @@ enum OpenAPISchemas {
             "close?": {"anyOf": ["boolean", {"fields": {"reason?": "Name|null", "stopped?": "boolean|null"}}, "null"],
                 "description": "Closes the log after the appends. Without `writer`, it stops a bound log."},
             "keys?": {"anyOf": [\(steps(keyWrites)), "null"]}}},
-         "SessionWritten": {"fields": {"revision": "count", "epoch": "count", "next_index": "count",
-            "created": "boolean", "changed_at": "time"}},
+         "SessionWritten": {"fields": {"revision?": "count", "epoch?": "count", "next_index?": "count",
+            "created?": "boolean", "changed_at?": "time", "dry_run?": "boolean", "limit?": "count|null",
+            "info?": "Session|null"},
+            "description": "A write has the first five members. A dry run has `dry_run`, and as `limit` the node's \
+        --max-session-size. `info` comes with `info=true`, unless the read fails."},
          "RevisionMismatch": {"fields": {"error": "string",
             "code": {"enum": ["revision_mismatch", "index_mismatch", "lease_lost"]},
             "revision?": "integer|null", "next_index?": "count"}},
@@ -134,7 +141,6 @@ enum OpenAPISchemas {
          "Appended": {"fields": {"index": "count", "revision": "count"}},
          "Mismatch": {"fields": {"error": "string", "code": {"enum": ["head_mismatch", "index_mismatch", "lease_lost"]},
             "head?": "string|null", "next_index?": "count"}},
-         "HeadMismatch": {"fields": {"error": "string", "code": {"const": "head_mismatch"}, "head": "string|null"}},
          "Fork": {"fields": {"to": "Name", "through?": "index|null"}},
          "Forked": {"fields": {"outcome": {"enum": \(SchemaText.list(SessionOutcome.forkTexts))}}},
          "Trimmed": {"fields": {"revision": "count", "removed": "count"}}}
@@ -170,7 +176,7 @@ enum OpenAPISchemas {
          "Lost": {"fields": {"lost": ["string"]}},
          "Lease": {"fields": {\(leaseFields), "expires_in?": {"type": ["number", "null"], "minimum": 0,
             "description": "Seconds until the lease expires unless it is renewed, as measured by the leader. Only with \
-        `remaining=true`. Null with `consistency=stale` or `wait`, during a rolling upgrade, or if the leader does not \
+        `remaining=true`. Null with `consistency=stale` or `wait`, or if the leader does not \
         report it."}}},
          "LeaseHeld": {"fields": {"error": "string", "code": {"const": "lease_held"}, \(leaseFields)}},
          "Leases": {"fields": {"leases": [{"fields": {"name": "string", \(leaseFields),

@@ -96,11 +96,10 @@ extension OpenAPITag {
         OpenAPITag(
             name: "cluster", title: "Cluster", description: "The status of the cluster and of this node.", kind: .other,
             operations: [
-                // These statuses are in released documents, from which clients were generated.
                 .init(
                     request: "GET /v1/cluster", id: "getCluster",
                     summary: "Returns the cluster's health status, problems with their fixes, and members.",
-                    answer: "Cluster", errors: [404, 412, 413, 415, 422, 504, 507]),
+                    answer: "Cluster"),
                 .init(
                     request: "GET /v1/cluster/timeline", id: "getClusterTimeline",
                     summary:

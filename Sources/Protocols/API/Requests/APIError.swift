@@ -5,12 +5,16 @@ public struct APIError: Error {
     public let response: HTTPResponse
     /// The code and the message in the response body; nil if it is not of that form.
     public let reason: (code: String, message: String)?
+    private var fields: [ErrorField] = []
 
-    public init(_ status: HTTPStatus, _ code: String, _ message: String, _ headers: [HTTPHeader] = []) {
-        var response = HTTPResponse.error(status, code: code, message: message)
+    public init(
+        _ status: HTTPStatus, _ code: String, _ message: String, _ headers: [HTTPHeader] = [], fields: [ErrorField] = []
+    ) {
+        var response = HTTPResponse.error(status, code: code, message: message, fields: fields)
         response.headers += headers
         self.response = response
         reason = (code, message)
+        self.fields = fields
     }
 
     public init(_ response: HTTPResponse) {
@@ -28,6 +32,14 @@ public struct APIError: Error {
             .methodNotAllowed, "method_not_allowed", "this path allows only \(allowed)", [HTTPHeader("Allow", allowed)])
     }
 
+    /// - Parameters:
+    ///   - limit: in bytes.
+    ///   - option: the node's option that sets it.
+    static func tooLarge(code: String, _ message: String, limit: some BinaryInteger, option: String? = nil) -> APIError
+    {
+        APIError(.contentTooLarge, code, message, fields: [.limit(UInt64(limit), option: option)])
+    }
+
     public static func overloaded(_ reason: String) -> APIError { .unavailable(reason, "overloaded") }
 
     public static func unavailable(_ reason: String, _ code: String = "unavailable") -> APIError {
@@ -36,7 +48,10 @@ public struct APIError: Error {
 
     /// The same error for a request whose body is not received.
     public var parseError: HTTPParseError {
-        HTTPParseError(response.status, code: reason?.code ?? "", reason?.message ?? "", headers: response.headers)
+        var error: HTTPParseError = HTTPParseError(
+            response.status, code: reason?.code ?? "", reason?.message ?? "", headers: response.headers)
+        error.fields = fields
+        return error
     }
 
     /// The result of `read`.

@@ -11,12 +11,17 @@ extension APIRequest {
     public func call(_ read: (APIRequest) throws(APIError) -> APICall) throws(APIError) -> APICall {
         let call = try read(self)
         guard let (claim, ends) = try lease() else { return call }
+        // A dry run has its lease already.
+        if case .read(.dryRun, _) = call.question { return call }
         guard case .write(let operation, let key) = call.question, operation.mayBeUnderLease else {
             throw .badRequest(
                 "invalid_lease",
                 "\(ends ? "End-Lease" : "If-Lease") applies only to writes of keys, sessions, heaps and leases")
         }
-        return APICall(.write(.underLease(claim, ends: ends, operation), key: key), wait: call.wait, call.respond)
+        var leased: APICall = APICall(
+            .write(.underLease(claim, ends: ends, operation), key: key), wait: call.wait, call.respond)
+        leased.followUp = call.followUp
+        return leased
     }
 
     /// The same for an operation alone.

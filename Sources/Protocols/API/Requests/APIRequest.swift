@@ -94,9 +94,10 @@ public struct APIRequest: Sendable {
     /// - Throws: 413 if `content`, which has this many bytes, is larger than `--max-value-size`.
     func checkSize(_ bytes: Int, of content: String) throws(APIError) {
         guard bytes <= maxValueSize else {
-            throw APIError(
-                .contentTooLarge, "value_too_large",
-                "\(content) has \(bytes) bytes; --max-value-size allows \(maxValueSize)")
+            throw .tooLarge(
+                code: "value_too_large",
+                "\(content) has \(bytes) bytes; --max-value-size allows \(maxValueSize)", limit: maxValueSize,
+                option: "--max-value-size")
         }
     }
 

@@ -52,13 +52,18 @@ public final class Caller: Sendable {
 /// The reason why a caller may not do something.
 public struct Forbidden: Error, Sendable, CustomStringConvertible {
     public let description: String
+    /// The kind of rule that the caller lacks; `nil` if no rule for data would help.
+    var resource: AccessRules.Resource?
 
     static let firstToken = Forbidden(
         description: "creating the first token requires this node's operator-token, a file in its data directory")
 }
 
 extension APIError {
-    public init(_ refusal: Forbidden) { self.init(.forbidden, "forbidden", refusal.description) }
+    public init(_ refusal: Forbidden) {
+        let fields: [ErrorField] = refusal.resource.map { [.resource($0.description)] } ?? []
+        self.init(.forbidden, "forbidden", refusal.description, fields: fields)
+    }
 
     /// A 401, which names the scheme but no authorization server: that would send clients of MCP into an OAuth flow (RFC 6750, section 3).
     public static func unauthorized(_ message: String, isInvalidToken: Bool = false) -> APIError {
@@ -178,6 +183,7 @@ extension Caller {
             return .lease(.list(prefix: narrowed, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
         case .renew(let claims): for claim in claims { try requireLease(.write, claim.name) }
         case .etcd(let operation): try check(operation)
+        case .dryRun(let operation): try check(operation)
         case .revision, .regrant, .leaseTime: break
         case .snapshot: throw forbidden("read the whole state")
         case .tokens: throw forbidden("list tokens")
@@ -215,7 +221,8 @@ extension Caller {
 
     private func requireWriteAll(_ resource: AccessRules.Resource, prefix: [UInt8]) throws(Forbidden) {
         guard rules.mayWriteAll(resource, prefix: prefix) else {
-            throw forbidden("write \(AccessRules.Scope(resource: resource, name: prefix, isPrefix: true).text)")
+            throw forbidden(
+                "write \(AccessRules.Scope(resource: resource, name: prefix, isPrefix: true).text)", resource)
         }
     }
 
@@ -231,7 +238,7 @@ extension Caller {
         let isAllowed = access == .read ? rules.mayRead(resource, name) : rules.mayWrite(resource, name)
         guard isAllowed else {
             let scope = AccessRules.Scope(resource: resource, name: name, isPrefix: false)
-            throw forbidden("\(access.rawValue) \(scope.text)")
+            throw forbidden("\(access.rawValue) \(scope.text)", resource)
         }
     }
 
@@ -245,7 +252,7 @@ extension Caller {
     private func narrowed(_ resource: AccessRules.Resource, _ prefix: [UInt8]) throws(Forbidden) -> [UInt8] {
         let scope = try readable(resource, prefix: prefix)
         // A list has no way to show one name alone.
-        guard scope.isPrefix else { throw forbidden("list more than \(scope.text)") }
+        guard scope.isPrefix else { throw forbidden("list more than \(scope.text)", resource) }
         return scope.name
     }
 
@@ -257,13 +264,13 @@ extension Caller {
         if rules.isAdministrator { return AccessRules.Scope(resource: resource, name: prefix, isPrefix: true) }
         guard let scope = rules.narrowed(resource, prefix: prefix) else {
             throw forbidden(
-                "read \(AccessRules.Scope(resource: resource, name: prefix, isPrefix: true).text) as a whole")
+                "read \(AccessRules.Scope(resource: resource, name: prefix, isPrefix: true).text) as a whole", resource)
         }
         return scope
     }
 
-    public func forbidden(_ what: String) -> Forbidden {
+    public func forbidden(_ what: String, _ resource: AccessRules.Resource? = nil) -> Forbidden {
         let sender = proof == .anonymous ? "a request without a token" : "the token `\(name)`"
-        return Forbidden(description: "\(sender) may not \(what); it may \(rules.summary)")
+        return Forbidden(description: "\(sender) may not \(what); it may \(rules.summary)", resource: resource)
     }
 }

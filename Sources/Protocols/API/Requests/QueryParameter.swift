@@ -66,6 +66,8 @@ extension QueryParameter {
     static let sessions = QueryParameter("sessions", "string", "Watch the session logs with this prefix.")
     static let heaps = QueryParameter("heaps", "string", "Watch the heaps with this prefix.")
     static let fromRevision = QueryParameter("from_revision", "index", "The revision of the first change to return.")
+    static let expand = QueryParameter(
+        "expand", flag, "Send a `session_append` for each entry of a staged write, instead of one `session_extend`.")
     static let changeCursor = QueryParameter(
         "cursor", "string", "The `cursor` of the previous response. It takes precedence over `from_revision`.")
 
@@ -88,6 +90,9 @@ extension QueryParameter {
         "match", choice(SearchMode.allCases.map(\.rawValue), default: "substring"),
         "`words` finds all words in any order in messages and titles, ignoring accents, images and system prompts.")
     static let before = QueryParameter("before", "index", "The index of the first entry to keep.", isRequired: true)
+    static let dryRun = QueryParameter(
+        "dry_run", flag, "Change nothing. Respond with the write's error, or else with `dry_run` and `limit`.")
+    static let info = QueryParameter("info", flag, "Also return the description of the session log, as `info`.")
     static let stageID = QueryParameter("id", "Name", "The id of the stage.", isRequired: true)
     static let fields = QueryParameter(
         "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,

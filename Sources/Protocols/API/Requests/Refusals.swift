@@ -27,7 +27,7 @@ extension APIError {
             case .overloaded(let reason): .overloaded(reason)
             case .noSpace(let reason): APIError(.insufficientStorage, "no_space", reason)
             case .quotaExceeded(let reason): APIError(.insufficientStorage, "quota_exceeded", reason)
-            case .forbidden(let reason): APIError(.forbidden, "forbidden", reason)
+            case .forbidden(let reason, let resource): APIError(Forbidden(description: reason, resource: resource))
             }
     }
 

@@ -13,11 +13,15 @@ public enum ServerSentEvents {
             HTTPHeader("X-Accel-Buffering", "no"),
         ])
 
-    /// - Parameter data: JSON without line breaks.
-    public static func append(_ name: String, id: EventPosition?, data: [UInt8], to text: inout [UInt8]) {
+    /// - Parameters:
+    ///   - idSuffix: follows the position in the event's id.
+    ///   - data: JSON without line breaks.
+    public static func append(
+        _ name: String, id: EventPosition?, idSuffix: String = "", data: [UInt8], to text: inout [UInt8]
+    ) {
         text.reserveCapacity(text.count + data.count + 64)
         text.append(contentsOf: "event: \(name)\n".utf8)
-        if let id { text.append(contentsOf: "id: \(id)\n".utf8) }
+        if let id { text.append(contentsOf: "id: \(id)\(idSuffix)\n".utf8) }
         text.append(contentsOf: "data: ".utf8)
         append(json: data[...], to: &text)
         text.append(contentsOf: "\n\n".utf8)

@@ -127,12 +127,13 @@ extension ServerConnection {
         let connection = closes ? .close : slot.goesOn
         if let body = response.pieces, response.status.allowsBody {
             ResponseEncoder.appendHead(
-                response, slot.headers, date, length: response.bodyByteCount, isChunked: false, connection: connection,
+                response, slot.headers, commonHeaders, length: response.bodyByteCount, isChunked: false,
+                connection: connection,
                 to: &output)
             if !slot.isHead { appendOutput(body) }
         } else {
             ResponseEncoder.append(
-                response, slot.headers, date, isHead: slot.isHead, connection: connection, to: &output)
+                response, slot.headers, commonHeaders, isHead: slot.isHead, connection: connection, to: &output)
         }
         if closes { finish() }
     }

@@ -91,7 +91,7 @@ extension ServerConnection {
             slots[0].keepAlive = !closes
             slots[0].stream?.hasBegun = true
             ResponseEncoder.appendHead(
-                head, slot.headers, date, length: stream.length, isChunked: slot.isChunked,
+                head, slot.headers, commonHeaders, length: stream.length, isChunked: slot.isChunked,
                 connection: closes ? .close : .goesOn,
                 to: &output)
             output.append(contentsOf: slot.held)

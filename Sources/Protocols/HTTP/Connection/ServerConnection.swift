@@ -36,7 +36,7 @@ public struct ServerConnection {
     let limits: HTTPLimits
     let timeouts: ServerTimeouts
     let refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)?
-    let date: DateHeader?
+    let commonHeaders: CommonHeaders?
     var parser: RequestParser
     var input = Input.open
     /// The unanswered requests, in order: at most `limits.pipelinedRequests`, and one more for a refusal.
@@ -66,16 +66,16 @@ public struct ServerConnection {
     ///   - policy: decides from a request's head how to receive it; nil applies `limits` alone.
     ///   - refusal: makes the response to a message that cannot be parsed, from the error and the request's head if that was parsed; nil
     ///     sends the error's own response.
-    ///   - date: the `Date` header of all responses.
     public init(
         limits: HTTPLimits = HTTPLimits(), timeouts: ServerTimeouts = ServerTimeouts(),
         policy: ((HTTPRequest) -> RequestPolicy)? = nil,
-        refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)? = nil, date: DateHeader? = nil, now: UInt64
+        refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)? = nil, commonHeaders: CommonHeaders? = nil,
+        now: UInt64
     ) {
         self.limits = limits
         self.timeouts = timeouts
         self.refusal = refusal
-        self.date = date
+        self.commonHeaders = commonHeaders
         parser = RequestParser(limits: limits, policy: policy)
         waitingSince = now
     }

@@ -7,6 +7,8 @@ public struct HTTPParseError: Error, Sendable, Hashable, CustomStringConvertible
     public let code: String
     /// Further header fields of the error response.
     public let headers: [HTTPHeader]
+    /// Further members of the error body.
+    public var fields: [ErrorField] = []
 
     init(_ status: HTTPStatus, _ message: String) {
         self.init(status, code: HTTPParseError.code(of: status), message, headers: [])
@@ -41,7 +43,7 @@ public struct HTTPParseError: Error, Sendable, Hashable, CustomStringConvertible
 
     /// The error response of a server.
     public var response: HTTPResponse {
-        var response = HTTPResponse.error(status, code: code, message: message)
+        var response = HTTPResponse.error(status, code: code, message: message, fields: fields)
         response.headers += headers
         response.closesConnection = true
         return response

@@ -81,7 +81,7 @@ public struct HTTPResponse: Sendable {
 
     /// An error response with the body `{"error": message, "code": code}`, and with `Retry-After` if a retry makes sense.
     public static func error(
-        _ status: HTTPStatus, code: String, message: String, retryAfterSeconds: Int? = nil
+        _ status: HTTPStatus, code: String, message: String, fields: [ErrorField] = [], retryAfterSeconds: Int? = nil
     ) -> HTTPResponse {
         var body = JSONWriter(reserving: message.utf8.count + code.utf8.count + 32)
         body.beginObject()
@@ -89,6 +89,7 @@ public struct HTTPResponse: Sendable {
         body.value(message)
         body.key("code")
         body.value(code)
+        for field in fields { field.write(to: &body) }
         body.endObject()
         let headers = retryAfterSeconds.map { [HTTPHeader("Retry-After", String($0))] } ?? []
         return .json(status, body.bytes, headers: headers)

@@ -64,7 +64,7 @@ public enum ResponseEncoder {
     ///   - headers: further header fields.
     ///   - isHead: true for the response to HEAD, which has the length of the body but no body.
     public static func append(
-        _ response: HTTPResponse, _ headers: [HTTPHeader] = [], _ date: DateHeader? = nil, isHead: Bool,
+        _ response: HTTPResponse, _ headers: [HTTPHeader] = [], _ common: CommonHeaders? = nil, isHead: Bool,
         connection: Connection, to output: inout [UInt8]
     ) {
         let status = response.status
@@ -73,7 +73,7 @@ public enum ResponseEncoder {
         output.reserveCapacity(output.count + bodyBytes + 256)
         appendStart(response, to: &output)
         if status.allowsBody { output.appendContentLength(body.count) }
-        appendRest(response, headers, date, connection, to: &output)
+        appendRest(response, headers, common, connection, to: &output)
         if bodyBytes > 0 { output.append(contentsOf: body) }
     }
 
@@ -81,25 +81,26 @@ public enum ResponseEncoder {
     ///
     /// - Parameter isChunked: true if the body is chunked, false if it has `length` or ends with the connection.
     static func appendHead(
-        _ head: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader?, length: Int?, isChunked: Bool,
+        _ head: HTTPResponse, _ headers: [HTTPHeader], _ common: CommonHeaders?, length: Int?, isChunked: Bool,
         connection: Connection,
         to output: inout [UInt8]
     ) {
         appendStart(head, to: &output)
         if let length { output.appendContentLength(length) }
         if isChunked { output.appendHeader("Transfer-Encoding", "chunked") }
-        appendRest(head, headers, date, connection, to: &output)
+        appendRest(head, headers, common, connection, to: &output)
     }
 
     /// The head of a response as the fields of HTTP/2 (RFC 9113, section 8.3.2).
     public static func fields(
-        of response: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader, length: Int?
+        of response: HTTPResponse, _ headers: [HTTPHeader], _ common: CommonHeaders, length: Int?
     ) -> [(name: String, value: String)] {
         var fields: [(name: String, value: String)] = [(":status", String(response.status.code))]
         if let contentType = response.contentType { fields.append(("content-type", contentType)) }
         if let length { fields.append(("content-length", String(length))) }
-        fields.append(("date", date.value))
-        for header in response.headers + headers { fields.append((header.name.lowercased(), header.value)) }
+        for header in common.headers + response.headers + headers {
+            fields.append((header.name.lowercased(), header.value))
+        }
         return fields
     }
 
@@ -123,10 +124,10 @@ public enum ResponseEncoder {
 
     /// The other headers, and the empty line.
     private static func appendRest(
-        _ response: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader?, _ connection: Connection,
+        _ response: HTTPResponse, _ headers: [HTTPHeader], _ common: CommonHeaders?, _ connection: Connection,
         to output: inout [UInt8]
     ) {
-        if let date { output.append(contentsOf: date.line) }
+        if let common { output.append(contentsOf: common.lines) }
         for header in response.headers { output.appendHeader(header.name, header.value) }
         for header in headers { output.appendHeader(header.name, header.value) }
         switch connection {

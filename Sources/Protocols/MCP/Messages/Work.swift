@@ -44,7 +44,7 @@ extension RPCError {
             case .noSpace(let reason): .unavailable(reason, code: "no_space", status: .insufficientStorage, revision)
             case .quotaExceeded(let reason):
                 .unavailable(reason, code: "quota_exceeded", status: .insufficientStorage, revision)
-            case .forbidden(let reason): .forbidden(reason, revision)
+            case .forbidden(let reason, _): .forbidden(reason, revision)
             }
     }
 }

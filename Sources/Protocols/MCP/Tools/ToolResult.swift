@@ -44,7 +44,7 @@ struct ToolResult: Sendable {
                 """)
         case .outcome(.session(let outcome)) where outcome.rejection != nil:
             failed("Nothing was changed: \(outcome.rejection ?? "").")
-        case .failed(.forbidden(let reason)): failed("Nothing was done: \(reason).")
+        case .failed(.forbidden(let reason, _)): failed("Nothing was done: \(reason).")
         case .outcome(.invalid(let reason)): failed("Nothing was done: \(reason).")
         default: revision.hasHandshake ? refused(answer.failure(revision)) : .error(answer.failure(revision))
         }
