@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, cast
 
 from ._arguments import check
-from ._errors import ReplyEnded, ReplyError, Unavailable
+from ._errors import ReplyEnded, ReplyError, RetryAfter, Unavailable
 from ._session_writes import MAX_REASON_BYTES
 from ._sessions import ATTACHED, Entry, SessionInfo
 
@@ -86,8 +86,19 @@ def close_reason(status: ReplyStatus, reason: str | None) -> str:
     return text.encode(errors="replace")[:MAX_REASON_BYTES].decode(errors="ignore")
 
 
+def decisive(error: BaseException) -> BaseException:
+    """The member of an exception group that decides what becomes of a reply and its job."""
+    if not isinstance(error, BaseExceptionGroup):
+        return error
+    return max(
+        map(decisive, error.exceptions),
+        key=lambda each: (isinstance(each, ReplyError), isinstance(each, RetryAfter), not isinstance(each, ReplyEnded)),
+    )
+
+
 def public_reason(error: BaseException) -> str:
     """The text of an arbitrary exception may quote a prompt or a key."""
+    error = decisive(error)
     return str(error) if isinstance(error, ReplyError) else type(error).__name__
 
 

@@ -86,3 +86,14 @@ async def test_a_job_that_replaces_a_running_one_runs_after_it(client: AsyncClie
     await queue.add("old", id="x")
     await run_all(queue, handle)
     assert steps == ["old", "old", "new", "new"]
+
+
+@pytest.mark.parametrize("is_queued", [False, True])
+@with_queue
+async def test_readers_get_a_reply_error_from_a_group(client: AsyncClient, queue: AsyncQueue, is_queued: bool) -> None:
+    reply = client.session(queue.name).reply("r")
+    await reply.start(job=queue.job(None) if is_queued else None)
+    with pytest.raises(ExceptionGroup):
+        async with reply:
+            raise ExceptionGroup("outer", [KeyError("secret"), ExceptionGroup("inner", [ReplyError("No credit")])])
+    assert await reply.read() == ReplyInfo("failed", "No credit")

@@ -258,7 +258,7 @@ class AsyncReply:
             with suppress(RaftdError, RuntimeError):
                 await writer.flush()
             # The queue retries the job, and fails the reply when it gives up.
-            if is_queued and not isinstance(error, ReplyError):
+            if is_queued and not isinstance(replies.decisive(error), ReplyError):
                 raise
             with suppress(RaftdError, RuntimeError):
                 await self._transport.run(self._log.stop("failed", replies.public_reason(error), lease=self.lease))
