@@ -16,6 +16,18 @@ public struct JSONParser {
         public var description: String { "\(reason) at byte \(offset)" }
     }
 
+    /// What a document may have that strict JSON lacks.
+    public enum Tolerance: Equatable, Sendable {
+        case nothing
+        /// An escaped lone surrogate, which is read as U+FFFD.
+        case surrogates
+        /// The value of each member with this key is only checked for its syntax, and is returned as a string with its
+        /// text. It may have lone surrogates, duplicate keys and ``verbatimDepth`` levels.
+        case verbatim(String)
+    }
+
+    private static let verbatimDepth = 256
+
     /// The size in bytes beyond which a document may take too long to parse on an event loop.
     public static let inlineBytes: Int = 16 << 10
 
@@ -28,6 +40,7 @@ public struct JSONParser {
     private let maxDepth: Int
     private let maxValues: Int
     private var valueCount: Int = 0
+    private var tolerance = Tolerance.nothing
 
     private init(_ bytes: [UInt8], maxDepth: Int, maxValues: Int) {
         self.maxDepth = maxDepth
@@ -42,8 +55,11 @@ public struct JSONParser {
     ///   - maxValues: how many values it may have, at any depth.
     /// - Throws: the first thing that is wrong and where.
     /// - Complexity: O(n)
-    public static func parse(_ bytes: [UInt8], maxDepth: Int = 64, maxValues: Int = .max) throws(Failure) -> JSONValue {
+    public static func parse(
+        _ bytes: [UInt8], maxDepth: Int = 64, maxValues: Int = .max, tolerance: Tolerance = .nothing
+    ) throws(Failure) -> JSONValue {
         var parser = JSONParser(bytes, maxDepth: maxDepth, maxValues: maxValues)
+        parser.tolerance = tolerance
         parser.skipWhiteSpace()
         let value = try parser.parseValue()
         parser.skipWhiteSpace()
@@ -131,12 +147,44 @@ public struct JSONParser {
             skipWhiteSpace()
             guard consume(UInt8(ascii: ":")) else { throw failure("expected a colon") }
             skipWhiteSpace()
-            members.append(JSONObject.Member(key: key, value: try parseValue()))
+            let isVerbatim = if case .verbatim(key) = tolerance { true } else { false }
+            members.append(JSONObject.Member(key: key, value: isVerbatim ? try verbatimValue() : try parseValue()))
             skipWhiteSpace()
             if consume(UInt8(ascii: "}")) { return JSONObject(distinct: members) }
             guard consume(UInt8(ascii: ",")) else { throw failure("expected a comma or }") }
             skipWhiteSpace()
         }
+    }
+
+    private mutating func verbatimValue() throws(Failure) -> JSONValue {
+        let (start, outer) = (position, exchange(&tolerance, with: .surrogates))
+        try skipValue(levels: Self.verbatimDepth)
+        tolerance = outer
+        return .string(try text(bytes.span.extracting(start..<position), from: start))
+    }
+
+    /// Checks the syntax of a value, without building its containers.
+    private mutating func skipValue(levels: Int) throws(Failure) {
+        let isObject = peek == UInt8(ascii: "{")
+        guard isObject || peek == UInt8(ascii: "[") else { return _ = try parseValue() }  // discarded: see above
+        guard levels > 0 else { throw failure("a value is nested in more than \(Self.verbatimDepth) levels") }
+        let end = isObject ? UInt8(ascii: "}") : UInt8(ascii: "]")
+        position += 1
+        skipWhiteSpace()
+        if consume(end) { return }
+        repeat {
+            skipWhiteSpace()
+            if isObject {
+                guard peek == UInt8(ascii: "\"") else { throw failure("expected a quoted key") }
+                try skipValue(levels: 0)
+                skipWhiteSpace()
+                guard consume(UInt8(ascii: ":")) else { throw failure("expected a colon") }
+                skipWhiteSpace()
+            }
+            try skipValue(levels: levels - 1)
+            skipWhiteSpace()
+        } while consume(UInt8(ascii: ","))
+        guard consume(end) else { throw failure("expected a comma or a closing bracket") }
     }
 
     // MARK: - Bytes
@@ -215,21 +263,17 @@ extension JSONParser {
     /// Reads the digits after `\u` and, if they are a high surrogate, the low one that must follow.
     private mutating func parseScalar(from start: Int) throws(Failure) -> Unicode.Scalar {
         let first = try parseFourDigits()
-        var code = UInt32(first)
-        if UTF16.isLeadSurrogate(first) {
-            guard consume(UInt8(ascii: "\\")), consume(UInt8(ascii: "u")) else {
-                throw Failure(offset: start, reason: "unpaired surrogate")
-            }
-            let second = try parseFourDigits()
-            guard UTF16.isTrailSurrogate(second) else {
-                throw Failure(offset: start, reason: "unpaired surrogate")
-            }
-            code = 0x10000 + (UInt32(first & 0x3FF) << 10 | UInt32(second & 0x3FF))
+        if let scalar = Unicode.Scalar(first) { return scalar }
+        let end = position
+        if UTF16.isLeadSurrogate(first), consume(UInt8(ascii: "\\")), consume(UInt8(ascii: "u")),
+            case let second = try parseFourDigits(), UTF16.isTrailSurrogate(second),
+            let scalar = Unicode.Scalar(0x10000 + (UInt32(first & 0x3FF) << 10 | UInt32(second & 0x3FF)))
+        {
+            return scalar
         }
-        guard let scalar = Unicode.Scalar(code) else {
-            throw Failure(offset: start, reason: "unpaired surrogate")
-        }
-        return scalar
+        guard tolerance == .surrogates else { throw Failure(offset: start, reason: "unpaired surrogate") }
+        position = end
+        return "\u{FFFD}"
     }
 
     private mutating func parseFourDigits() throws(Failure) -> UInt16 {

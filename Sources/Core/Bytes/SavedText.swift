@@ -70,10 +70,12 @@ public enum SavedText {
     }
 
     /// Parses JSON that a person may have written. A failure names the usual mistakes, and the line.
-    public static func json(_ bytes: [UInt8], maxDepth: Int = 64, maxValues: Int = .max) throws(Failure) -> JSONValue {
+    public static func json(
+        _ bytes: [UInt8], maxDepth: Int = 64, maxValues: Int = .max, tolerance: JSONParser.Tolerance = .nothing
+    ) throws(Failure) -> JSONValue {
         let text = try utf8(bytes)
         do {
-            return try JSONParser.parse(text, maxDepth: maxDepth, maxValues: maxValues)
+            return try JSONParser.parse(text, maxDepth: maxDepth, maxValues: maxValues, tolerance: tolerance)
         } catch {
             let line = 1 + text.prefix(error.offset).count { $0 == UInt8(ascii: "\n") }
             throw Failure(description: "\(mistake(in: text, at: error.offset) ?? error.reason) in line \(line)")

@@ -240,7 +240,7 @@ public final class Replica {
         settleReconfiguration(ready.reconfiguration, now: now)
         settleChange(now: now)
         reportLostEntries(ready.lostEntries)
-        finishReads(ready)
+        finishReads(ready, now: now)
         settleTokens(now: now)
         for read in ready.logReads { startLogRead(read, now: now) }
         startSnapshotTransfers(to: ready.snapshotsNeeded, now: now)

@@ -13,6 +13,7 @@ public enum Answer: Sendable {
     case session(SessionAnswer)
     case heap(HeapAnswer)
     case lease(LeaseAnswer)
+    indirect case queue(QueueAnswer)
     /// Some of the contents of a heap.
     indirect case excerpt([UInt8], of: HeapAnswer.Heap)
     /// The bytes of a chunk.
@@ -71,6 +72,7 @@ extension Answer {
         case .lease(.page(let leases, _)):
             leases.reduce(0) { $0 + item + $1.name.count + $1.lease.owner.count + $1.lease.value.count }
         case .excerpt(let bytes, _): bytes.count
+        case .queue(let answer): answer.byteCount
         case .withRevision(let answer, _): answer.byteCount
         default: 0
         }

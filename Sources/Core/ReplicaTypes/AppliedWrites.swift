@@ -49,7 +49,7 @@ extension Outcome {
         switch self {
         case .lease(.expired), .contents(.swept), .contents(.archived): false
         case .put, .delete, .deletedAll, .preconditionFailed, .transaction, .session, .heap, .contents, .lease, .etcd,
-            .leaseLost:
+            .leaseLost, .queue:
             true
         case .mcpSession, .token, .backup, .noted, .invalid, .superseded, .keyReused, .retryTableFull, .purgeRequested,
             .erased:

@@ -16,6 +16,9 @@ public enum Query: Sendable {
     case lease(LeaseQuery)
     /// Lets leases last their time anew, as far as the claims are true.
     case renew([LeaseClaim])
+    /// The same once the renewal of the keys' TTLs among them is logged.
+    case confirmRenewal([LeaseClaim])
+    indirect case queue(QueueQuery)
     /// Renews the lease that a write was granted before, and answers that write.
     case regrant(LeaseClaim)
     /// The time that the lease with this token has left, as the leader tells it.
@@ -51,7 +54,8 @@ public enum Query: Sendable {
         case .session(let query): query.isPage
         case .withRevision(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true
-        case .heap, .excerpt, .lease: false
+        case .queue(.queues), .queue(.jobs): true
+        case .heap, .excerpt, .lease, .queue, .confirmRenewal: false
         case .get, .etcd, .etcdKey, .leaseTime, .renew, .regrant, .revision, .snapshot, .dryRun: false
         }
     }

@@ -16,11 +16,13 @@ public enum RequestFailure: Error, Sendable, Equatable {
     case forbidden(reason: String, resource: AccessRules.Resource? = nil)
     /// No reachable member has the chunk.
     case chunkMissing(reason: String)
+    /// The request needs a disk format that the cluster has not reached.
+    case upgradePending(reason: String)
 
     public var mayHaveTakenEffect: Bool {
         switch self {
         case .outcomeUnknown: true
-        case .unavailable, .overloaded, .noSpace, .quotaExceeded, .forbidden, .chunkMissing: false
+        case .unavailable, .overloaded, .noSpace, .quotaExceeded, .forbidden, .chunkMissing, .upgradePending: false
         }
     }
 
@@ -28,7 +30,7 @@ public enum RequestFailure: Error, Sendable, Equatable {
     public var isTransient: Bool {
         switch self {
         case .unavailable, .overloaded: true
-        case .outcomeUnknown, .noSpace, .quotaExceeded, .forbidden, .chunkMissing: false
+        case .outcomeUnknown, .noSpace, .quotaExceeded, .forbidden, .chunkMissing, .upgradePending: false
         }
     }
 }

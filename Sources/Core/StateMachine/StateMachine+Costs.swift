@@ -11,6 +11,7 @@ extension StateMachine {
         // The entry's own time is not applied yet.
         case .expireSessions: return deletionCost { $0.expiryBatch(at: clock.now + LogClock.maximumStep) } > limit
         case .purge(.run): return true
+        case .queue(let command): return 2 * command.jobCount > limit
         case .underLease(_, _, let inner): return isLong(inner, limit: limit)
         default: return changesManyKeys(operation, limit: limit)
         }
@@ -25,7 +26,10 @@ extension StateMachine {
             (write.truncation.map { cost(of: $0 ..< .max) } ?? 0) + (write.staged == nil ? 0 : stages)
         case .trim(let index): cost(of: 0..<index)
         case .fork, .copy: cost(of: 0 ..< .max)
-        case .delete, .deleteIf: cost(of: 0 ..< .max) + stages
+        case .delete, .deleteIf:
+            (command.attached.map { names(of: $0, to: command.session) } ?? []).reduce(cost(of: 0 ..< .max) + stages) {
+                $0 + 1 + self.cost(of: SessionCommand($1, .delete))
+            }
         // A new stage may evict another.
         case .stage(let batch): batch.stage.count == 0 ? stages : 0
         case .discardStage: stages

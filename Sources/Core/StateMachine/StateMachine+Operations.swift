@@ -47,6 +47,8 @@ extension StateMachine {
             noted = NotedHash(index: index, hash: hash)
         case .reportHash(let report): comparison.add(report, from: configuration)
         case .purge(let command): return perform(command)
+        case .queue(let command): return .queue(perform(command))
+        case .keyClock(let command): perform(command)
         case .upgrade(let contents):
             diskFormat = max(diskFormat, contents)
             if diskFormat >= .v8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
@@ -69,8 +71,25 @@ extension StateMachine {
         return cleared == .cleared(revision: index, deleted: true) ? .deleted(revision: index, existed: true) : outcome
     }
 
-    /// Changes the leases, and deletes the keys that end with them.
+    /// Changes the leases. The keys of those that end are deleted, and their jobs are put back.
     mutating func perform(_ command: LeaseCommand) -> LeaseOutcome {
+        let claims: [LeaseClaim] =
+            switch command {
+            case .release(let claim) where diskFormat >= .v10: [claim]
+            case .expire(let claims, position.term) where diskFormat >= .v10: claims
+            default: []
+            }
+        let ending = claims.compactMap { claim in
+            claim.name.starts(with: QueueLayout.prefix) && leases.isHeld(claim)
+                ? leases.get(claim.name).map { (claim.name, $0) } : nil
+        }
+        let outcome = changeLeases(command)
+        for (name, lease) in ending { recoverJob(ofLease: name, lease) }
+        return outcome
+    }
+
+    /// The same without regard to jobs.
+    mutating func changeLeases(_ command: LeaseCommand) -> LeaseOutcome {
         var ended: [LeasedKey] = []
         let outcome = leases.perform(command, at: position, ended: &ended)
         for key in ended where keys.get(key.key)?.revision == key.revision {
@@ -103,11 +122,12 @@ extension StateMachine {
         case .session, .deleteSessions: Name.maximumCount
         case .heap(let command): heapTags.extraOutcomeBytes(of: command)
         case .contents: ContentsOutcome.extraByteCount
+        case .queue(let command): 64 + 80 * command.jobCount
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: diskFormat >= .v7 ? Key.maximumEtcdCount : Key.maximumCount
         case .put, .delete, .mcpSession, .token, .announce, .publishSettings, .compareHashes, .reportHash, .upgrade,
-            .etcd, .backup, .expireSessions, .purge:
+            .etcd, .backup, .expireSessions, .purge, .keyClock:
             0
         }
     }

@@ -28,8 +28,8 @@ extension StateMachine {
                 sessionLogs.fork(name, to: target, through: nil, knowsOrigin: false, moment, history: &history))
         case .trim(let first): return .session(sessionLogs.trim(name, before: first, moment, history: &history))
         case .deleteIf(let condition):
-            return condition.mismatch(with: sessionLogs.get(name)?.revision) ?? deleteSession(name, index: index)
-        case .delete: return deleteSession(name, index: index)
+            return condition.mismatch(with: sessionLogs.get(name)?.revision) ?? delete(command, index: index)
+        case .delete: return delete(command, index: index)
         case .stage(let batch):
             let rejection = sizeRejection(of: command) { _ in
                 batch.entries.reduce(sessionStages.get(batch.stage.id, of: name)?.size ?? 0) {
@@ -61,6 +61,17 @@ extension StateMachine {
             sessionStages.removeAll(of: name, archive: &sessionLogs.archive)
         }
         sessionStages.expire(at: moment, archive: &sessionLogs.archive)
+    }
+
+    /// Attached logs go also if the log itself is absent: a new conversation may have only pending messages.
+    private mutating func delete(_ command: SessionCommand, index: LogIndex) -> Outcome {
+        let outcome = deleteSession(command.session, index: index)
+        for name in command.attached.map({ names(of: $0, to: command.session) }) ?? [] {
+            changedSessionLogs.note(name, at: index)
+            // discarded: the outcome is that of the named log
+            _ = deleteSession(name, index: index)
+        }
+        return outcome
     }
 
     private mutating func deleteSession(_ name: [UInt8], index: LogIndex) -> Outcome {

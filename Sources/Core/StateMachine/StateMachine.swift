@@ -108,6 +108,8 @@ extension StateMachine {
         case purges = 23
         case changeOrder = 24
         case removedDisks = 25
+        case keyTicks = 26
+        case keyRenewals = 27
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -127,6 +129,8 @@ extension StateMachine {
         case .tokens: tokens.bytes
         case .leases: leases.bytes
         case .diskFormat, .alarms, .backups, .settings, .purges, .changeOrder, .removedDisks: 0
+        case .keyTicks: leases.keyClock.bytes
+        case .keyRenewals: 0  // Counted with the ticks.
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -159,6 +163,8 @@ extension StateMachine {
         case .purges: purges.hash
         case .changeOrder: changeOrder.hash
         case .removedDisks: removedDisks.hash
+        case .keyTicks: leases.keyClock.hash
+        case .keyRenewals: .zero  // Hashed with the ticks.
         }
     }
 
@@ -176,7 +182,7 @@ extension StateMachine {
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
         case .tokens, .leases, .diskFormat, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
-            .sessionStages, .purges, .changeOrder, .removedDisks:
+            .sessionStages, .purges, .changeOrder, .removedDisks, .keyTicks, .keyRenewals:
             []
         }
     }
@@ -201,6 +207,8 @@ extension StateMachine {
         case .mcpSessions: return mcpSessions.encode(from: &cursor, into: &writer)
         case .tokens: return tokens.encode(from: &cursor, into: &writer)
         case .leases: return leases.encode(from: &cursor, into: &writer)
+        case .keyTicks: return leases.keyClock.encodeTicks(from: &cursor, into: &writer)
+        case .keyRenewals: return leases.keyClock.encodeRenewals(from: &cursor, into: &writer)
         case .heapContents: return contents.encode(from: &cursor, into: &writer)
         case .keyLives: return !history.revisions.isCounting || keys.encodeLives(from: &cursor, into: &writer)
         case .keyRevisions: return history.revisions.encode(from: &cursor, into: &writer)

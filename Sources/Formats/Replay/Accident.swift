@@ -66,7 +66,9 @@ public final class Accident: ReplayTask {
         if let key = command.idempotencyKey { idempotencyKeys.insert(key.scope) }
         var losses: [Loss] = state.losses(since: before).filter(filter.matches)
         for work in removals where isQueueWork(work) {
-            func isSkipped(_ item: ItemName) -> Bool { Self.isInQueue(item) && work.range.contains(item.name) }
+            func isSkipped(_ item: ItemName) -> Bool {
+                Self.isInQueue(item) && QueueLayout(of: item.name) == QueueLayout(of: work.target.name)
+            }
             skippedQueueKeys.formUnion(losses.map(\.item).filter(isSkipped).map(\.name))
             losses.removeAll { isSkipped($0.item) }
             for name in names(in: work) where isSkipped(name) { note(work.action, of: name, at: entry.index) }

@@ -75,9 +75,15 @@ extension Operation {
             [Removal(.heap, heap, .overwrite)]
         case .contents(.delete(let heap, _)): [Removal(.heap, heap, .delete)]
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.removals
+        case .queue(let command):
+            switch command.action {
+            case .cancel(let id, _): [Removal(.key, command.queue.record(id), .delete)]
+            case .cancelAll(let prefix): [Removal(.key, command.queue.record(prefix), .deletePrefix)]
+            case .add, .claim, .retry: []
+            }
         // Expiry is not a removal: the client has asked for it in advance.
         case .contents(.sweep), .contents(.archive), .expireSessions, .lease, .mcpSession, .token, .backup, .purge,
-            .announce, .publishSettings, .compareHashes, .reportHash, .upgrade:
+            .announce, .publishSettings, .compareHashes, .reportHash, .upgrade, .keyClock:
             []
         }
     }

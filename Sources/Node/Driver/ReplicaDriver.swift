@@ -142,6 +142,8 @@ final class ReplicaDriver: ReplicaAccess {
             search(query, consistency, hasRevision: false, for: pending)
         case .read(.withRevision(.session(.matches(let query))), let consistency):
             search(query, consistency, hasRevision: true, for: pending)
+        case .write(let operation, let key) where operation.deletionWithAttachedLogs != nil:
+            deleteWithAttachedLogs(operation, key: key, for: pending)
         default: send(request.body, for: request.bulkDeletion.map { auditing($0, then: pending) } ?? pending)
         }
     }

@@ -14,6 +14,7 @@ extension APIServer {
         certificates?.addMetrics(to: &document)
         if let clientPort { addRequests(of: clientPort, to: &document) }
         etcd.addMetrics(to: &document)
+        document.addQueues(of: replica.stateMachine, now: WallClock.milliseconds)
         document.addFormerMetrics()
         let response: HTTPResponse = document.response
         metricsOfTurn = response

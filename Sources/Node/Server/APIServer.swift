@@ -37,6 +37,7 @@ final class APIServer {
     let streams: EventStreams
     let logStreams: LogStreams
     private let leaseWaits: LeaseWaits
+    private let jobWaits: JobWaits
     /// Nil without TLS.
     var certificates: CertificateReload?
     /// Called with the host of a shipper that reads the log.
@@ -67,6 +68,7 @@ final class APIServer {
         streams = EventStreams(on: loop, replica: replica, openCalls: openCalls, idleMilliseconds: times.idle)
         logStreams = LogStreams(replica: replica, openCalls: openCalls, environment: LoopEnvironment(on: loop))
         leaseWaits = LeaseWaits(on: loop, replica: replica, openCalls: openCalls)
+        jobWaits = JobWaits(on: loop, replica: replica, openCalls: openCalls)
         transfers = HeapTransfers(on: loop, replica: replica, openCalls: openCalls)
         etcd = EtcdServer(
             replica: replica, tokens: authenticator.tokens, openCalls: openCalls,
@@ -187,6 +189,7 @@ final class APIServer {
         expiryTimer.take()?.close()
         graceTimer.take()?.close()
         leaseWaits.close()
+        jobWaits.close()
         etcd.close()
     }
 
@@ -197,6 +200,7 @@ final class APIServer {
         logStreams.applied()
         streams.applied()
         leaseWaits.applied()
+        jobWaits.applied()
         etcd.applied()
         // Deferred, so that another turn of the replica follows for what they ask.
         if authenticator.tokens.hasNeedlessWaits { loop.defer(authenticator.tokens.endNeedlessWaits) }
@@ -314,6 +318,7 @@ final class APIServer {
             throw APIError(.conflict, "tokens_required", "this node would still require tokens: first \(remedy)")
         }
         if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
+        if let wait = call.jobWait { return jobWaits.begin(call, wait, for: caller, handle) }
         if let followUp = call.followUp { return replica.submit(call, then: followUp, by: caller, handle) }
         replica.submit(call.question, by: caller, for: .response(handle, call.respond))
     }

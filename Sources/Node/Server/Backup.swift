@@ -25,9 +25,11 @@ final class Backup {
         do { try openCalls.checkAdmission(of: .backup) } catch { throw APIError(error) }
         let caller = request.caller
         let includesPacks = request.http.headers.first("raftd-packs") != "omit"
+        let readsOnlyFormat9 = request.http.headers.first("raftd-max-format") == "9"
         replica.ask(.read(.snapshot, .linearizable), by: caller) { answer in
             guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            Backup(BackupStream(state, includesPacks: includesPacks, replica: replica), openCalls).start(
+            let saved = readsOnlyFormat9 ? state.inFormat9 : state
+            Backup(BackupStream(saved, includesPacks: includesPacks, replica: replica), openCalls).start(
                 at: state.lastApplied, heapCount: state.contents.heapCount, by: caller, handle)
         }
     }

@@ -152,7 +152,7 @@ final class LeaseWaits {
 
 extension OpenCalls.EndReason {
     /// The answer to a wait that ends for this reason; `nil` if it gets the lease as it was last seen.
-    fileprivate var answer: Answer? {
+    var answer: Answer? {
         switch self {
         case .tokenRevoked: .failed(.forbidden(reason: message))
         case .stateCorrupt, .nodeWithdrawn: .failed(.unavailable(reason: message))

@@ -38,6 +38,13 @@ public struct MetricsDocument {
         for (labelValue, value) in values { line(name, "\(label)=\"\(labelValue)\"", String(value)) }
     }
 
+    /// Adds a metric with one series for each text of labels.
+    mutating func add(_ name: String, _ type: String, _ help: String, series: [(labels: String, value: UInt64)]) {
+        guard !series.isEmpty else { return }
+        header(name, type, help)
+        for (labels, value) in series { line(name, labels, String(value)) }
+    }
+
     public mutating func add(_ name: String, _ help: String, _ histogram: Histogram) {
         header(name, "histogram", help)
         var sum: UInt64 = 0

@@ -11,7 +11,7 @@ enum OpenAPI {
     private static let head: String = #"""
         {"openapi": "3.1.0",
          "info": {"title": "raftd", "version": "\#(Version.current)",
-            "description": "A replicated store for AI agents: keys, session logs, heaps with tags, and leases. Any \#
+            "description": "A replicated store for AI agents: keys, session logs, heaps with tags, leases and jobs. Any \#
         node accepts any request.\n\nAn operation's `x-ports` says whether it is served on the `client` port \#
         (--http-port or --sse-port), the `cluster` port (--cluster-port) or both. Its `x-access` says whom it serves \#
         once the cluster has tokens: `everybody`, a `token` whose rules cover the request, a token with `metrics` \#
@@ -73,7 +73,7 @@ enum OpenAPI {
                 }
                 let words: [String] = operation.request.split(separator: " ").map(String.init)
                 var item: JSONObject = paths[words[1]]?.object ?? JSONObject()
-                if let variable = variable(of: words[1]) { item["parameters"] = [variable] }
+                if words[1].contains("{") { item["parameters"] = .array(variables(of: words[1])) }
                 item[words[0].lowercased()] = document(operation, tag, route)
                 paths[words[1]] = .object(item)
             }
@@ -180,10 +180,12 @@ enum OpenAPI {
         return .object(document)
     }
 
-    /// The variable parts of paths, with their schemas. The first row whose text is in a path applies.
+    /// The variable parts of paths, with their schemas. For each name, the first row whose text is in a path applies.
     private static let variables: [(text: String, name: String, schema: String, description: String)] = [
         ("/tokens/{", "name", "Identifier", "The name of the token."),
         ("/backups/{", "name", "hex16", "The ID of the backup, which the client chooses at random."),
+        ("/queues/{", "name", "QueueName", "The name of the queue, percent-encoded."),
+        ("{id}", "id", "JobID", "The ID of the job, percent-encoded."),
         ("/chunks/{", "name", "hex64", "The SHA-256 of the chunk."),
         (
             "{name}", "name", "Name",
@@ -195,9 +197,10 @@ enum OpenAPI {
     ]
 
     @_optimize(none)
-    private static func variable(of path: String) -> JSONValue? {
-        guard let row = variables.first(where: { path.contains($0.text) }) else { return nil }
-        return parameter(
-            row.name, in: "path", isRequired: true, .string(row.description), SchemaText.schema(row.schema))
+    private static func variables(of path: String) -> [JSONValue] {
+        var names: Set<String> = []
+        return variables.filter { path.contains($0.text) && names.insert($0.name).inserted }.map {
+            parameter($0.name, in: "path", isRequired: true, .string($0.description), SchemaText.schema($0.schema))
+        }
     }
 }

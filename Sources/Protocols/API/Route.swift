@@ -136,16 +136,18 @@ public final class Route: Sendable {
     }
 }
 
-/// The path of a route, with at most one variable part.
+/// The path of a route, with its variable parts.
 ///
 /// `/v1/sessions/{name}/entries` has a name without slashes. It may also be in the query (`/v1/sessions/entries?name=…`), for names that a
 /// proxy would rewrite. In `/v1/kv/{key...}` the key is all that follows. `/mcp[/]` may end in a slash.
+/// `/v1/queues/{name}/jobs/{id}/retry` has a member of a named thing, which may contain slashes.
 public final class PathPattern: Sendable, ExpressibleByStringLiteral {
     enum Part {
         case none
         case optionalSlash
         case segment
         case rest
+        case member
     }
 
     private static let nameParameter: [UInt8] = Array("name".utf8)
@@ -153,18 +155,22 @@ public final class PathPattern: Sendable, ExpressibleByStringLiteral {
     /// The pattern as written.
     public let text: String
     private let head: [UInt8]
+    /// The text between a name and a member.
+    private let middle: [UInt8]
     private let tail: [UInt8]
     let part: Part
 
     public init(stringLiteral text: String) {
         self.text = text
-        let pieces = text.split(maxSplits: 2, omittingEmptySubsequences: false) { "{}[]".contains($0) }
+        let pieces = text.split(omittingEmptySubsequences: false) { "{}[]".contains($0) }
         head = Array(pieces[0].utf8)
-        tail = pieces.count == 3 ? Array(pieces[2].utf8) : []
+        middle = pieces.count == 5 ? Array(pieces[2].utf8) : []
+        tail = pieces.count > 1 ? Array(pieces[pieces.count - 1].utf8) : []
         part =
             switch pieces.count > 1 ? pieces[1] : "" {
             case "": .none
             case "/": .optionalSlash
+            case _ where pieces.count == 5: .member
             case let name: name.hasSuffix("...") ? .rest : .segment
             }
     }
@@ -180,6 +186,7 @@ public final class PathPattern: Sendable, ExpressibleByStringLiteral {
         switch part {
         case .none: return rest.isEmpty
         case .rest: return true
+        case .member: return member(of: request) != nil
         case .optionalSlash: return rest.isEmpty || rest.count == 1 && rest[0] == UInt8(ascii: "/")
         case .segment:
             let tail = tail
@@ -202,7 +209,19 @@ public final class PathPattern: Sendable, ExpressibleByStringLiteral {
     /// The variable part of the path, still percent-encoded; `nil` if the query has it.
     /// - Precondition: the request's path matches.
     func chosenPart(of request: HTTPRequest) -> ArraySlice<UInt8>? {
-        request.path.count < head.count + tail.count ? nil : request.path.dropFirst(head.count).dropLast(tail.count)
+        if part == .member { return request.path.dropFirst(head.count).prefix { $0 != UInt8(ascii: "/") } }
+        return request.path.count < head.count + tail.count
+            ? nil : request.path.dropFirst(head.count).dropLast(tail.count)
+    }
+
+    /// The member in a path that begins like the pattern, still percent-encoded; `nil` if it has none.
+    func member(of request: HTTPRequest) -> ArraySlice<UInt8>? {
+        guard part == .member else { return nil }
+        let rest = request.path.dropFirst(head.count).drop { $0 != UInt8(ascii: "/") }
+        guard rest.count > middle.count + tail.count, rest.starts(with: middle),
+            rest.suffix(tail.count).elementsEqual(tail)
+        else { return nil }
+        return rest.dropFirst(middle.count).dropLast(tail.count)
     }
 
     private func isNamed(in request: HTTPRequest) -> Bool {

@@ -145,7 +145,8 @@ public struct Routes: Sendable {
         guard route.takes(request.method) else { throw .methodNotAllowed(methods(of: request)) }
         let admitted = APIRequest(
             http: request, parameters: try parameters(of: request, route),
-            chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, maxAppendSize: maxAppendSize,
+            chosenPart: route.path.chosenPart(of: request), member: route.path.member(of: request),
+            maxValueSize: maxValueSize, maxAppendSize: maxAppendSize,
             maxHeapSize: maxHeapSize, process: process, caller: caller, clock: clock)
         try route.check(admitted)
         return (route, admitted)

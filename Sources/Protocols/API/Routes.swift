@@ -67,7 +67,9 @@ extension Routes {
             Route(
                 [.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation,
                 parameters: [.dryRun, .info], if: .all),
-            Route([.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete), if: .all),
+            Route(
+                [.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete), parameters: [.attached],
+                if: .all),
             Route(
                 [.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix],
                 if: .lease, else: "use DELETE /v1/sessions/{name} for each log"),
@@ -129,6 +131,20 @@ extension Routes {
                 if: .lease, else: leaseGuard),
             Route(
                 [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew), if: .impliedMatch, else: leaseGuard),
+
+            // Job queues
+            Route(read, "/v1/queues/{name}", .permitted, .ask(Queues.stats), parameters: [.consistency]),
+            Route(read, "/v1/queues", .permitted, .ask(Queues.list), parameters: [.startAfter, .limit, .consistency]),
+            Route([.post], "/v1/queues/{name}/claim", .permitted, .ask(Queues.claim), else: leaseGuard),
+            Route([.post], "/v1/queues/{name}/jobs", .permitted, .ask(Queues.add), if: .lease, else: "use `replace`"),
+            Route(
+                read, "/v1/queues/{name}/jobs", .permitted, .ask(Queues.jobs),
+                parameters: [.jobState, .prefix, .jobData, .startAfter, .limit, .consistency]),
+            Route([.delete], "/v1/queues/{name}/jobs", .permitted, .ask(Queues.cancelAll), parameters: [.jobPrefix]),
+            Route(read, "/v1/queues/{name}/jobs/{id}", .permitted, .ask(Queues.job), parameters: [.consistency]),
+            Route([.delete], "/v1/queues/{name}/jobs/{id}", .permitted, .ask(Queues.cancel), if: .match),
+            Route(
+                [.post], "/v1/queues/{name}/jobs/{id}/retry", .permitted, .ask(Queues.retry), body: .unused, if: .match),
 
             // Access tokens
             Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),

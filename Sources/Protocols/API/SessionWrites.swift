@@ -155,19 +155,25 @@ public enum SessionWrites {
     }
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
-        let condition = try request.ifMatch()
+        let name = try request.name()
+        var condition = try request.ifMatch()
+        // Expiry, pruning and migration name the revision that they have examined, and leave the conversation alive.
+        let isUnconditional = condition == .none || condition == .exists
+        let attached = try request.flag("attached") ?? isUnconditional ? AttachedLogs() : nil
         // discarded: released programs may send a malformed value, which matches no revision
         switch try? EntityTags(request.http.headers.allBytes("if-none-match"), header: "If-None-Match") {
-        case nil: return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
-        case .any: return try write(.deleteIf(try request.putCondition()), request, "")
-        case let excluded?: return try delete(request, if: condition, unless: excluded)
+        case nil: break
+        case .any: condition = try request.putCondition()
+        case let excluded?: return try delete(request, if: condition, unless: excluded, attached: attached)
         }
+        let command = SessionCommand(name, condition == .none ? .delete : .deleteIf(condition), attached: attached)
+        return APICall(.write(.session(command), key: try request.idempotencyKey(path: path(of: name, ""))), written)
     }
 
     /// No command excludes a revision, so a delete that never matches finds the current one. If that is not excluded,
     /// neither is a later one: a log's revisions only grow, and the client has the excluded ones from the past.
     private static func delete(
-        _ request: APIRequest, if condition: Condition, unless excluded: EntityTags
+        _ request: APIRequest, if condition: Condition, unless excluded: EntityTags, attached: AttachedLogs?
     ) throws(APIError) -> APICall {
         guard try request.lease() == nil else {
             throw .badRequest("invalid_precondition", "with a lease, give If-Match or `If-None-Match: *`")
@@ -179,7 +185,8 @@ public enum SessionWrites {
             guard case .outcome(.session(.revisionMismatch(let current))) = answer else { return nil }
             let holds = condition.holds(for: current) && current.map(excluded.matchesWeakly) != true
             // Also sent if the condition fails, so that a retry gets its first outcome.
-            let command = SessionCommand(name, .deleteIf(holds ? condition : .matchesAny(revisions: [])))
+            let command = SessionCommand(
+                name, .deleteIf(holds ? condition : .matchesAny(revisions: [])), attached: attached)
             return APICall(.write(.session(command), key: key), written)
         }
         return call

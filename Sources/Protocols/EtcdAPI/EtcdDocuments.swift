@@ -82,7 +82,7 @@ extension EtcdError {
             case .outcomeUnknown: .timedOut
             case .unavailable(let reason):
                 standing.hasLeader || !standing.mayRecover ? EtcdError(.unavailable, reason) : .noLeader
-            case .chunkMissing(let reason): EtcdError(.unavailable, reason)
+            case .chunkMissing(let reason), .upgradePending(let reason): EtcdError(.unavailable, reason)
             case .overloaded: .tooManyRequests
             case .noSpace, .quotaExceeded: .noSpace
             case .forbidden: .permissionDenied

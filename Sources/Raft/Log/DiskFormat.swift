@@ -5,9 +5,9 @@
 public enum DiskFormat: UInt64, Sendable, Comparable, CaseIterable {
     case v2 = 2
     case v4 = 4
-    case v5, v6, v7, v8, v9
+    case v5, v6, v7, v8, v9, v10
 
-    public static let newest = DiskFormat.v9
+    public static let newest = DiskFormat.v10
     /// The oldest format in which a cluster accepts writes, and the format of a new directory.
     public static let oldestWritable = DiskFormat.v9
 

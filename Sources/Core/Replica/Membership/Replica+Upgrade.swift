@@ -48,6 +48,11 @@ extension Replica {
         return "the leader has not committed the upgrade to disk format \(format.rawValue) yet\(hold)"
     }
 
+    /// The failure of a request that needs a later format than the state has.
+    func upgradePending(_ format: DiskFormat) -> Answer {
+        .failed(.upgradePending(reason: "this needs disk format \(format.rawValue), but \(upgradeDelay(to: format))"))
+    }
+
     private static func reason(awaiting members: [(name: String, version: String?)], for format: DiskFormat) -> String {
         let names = members.map { member in member.version.map { "\(member.name) (\($0))" } ?? member.name }
         return """
@@ -59,7 +64,7 @@ extension Replica {
     /// The format of the upgrade entry that is due at this leader.
     private var dueFormat: DiskFormat? {
         // Only with an entry of its own term has it applied every committed announcement.
-        guard stateMachine.diskFormat < formatLimit, stateMachine.position.term == raft.currentTerm,
+        guard stateMachine.diskFormat < formatLimit, hasAppliedOwnEntry,
             mayAttempt(.upgrade)
         else { return nil }
         return [formatLimit, .oldestWritable].first { $0 > stateMachine.diskFormat && awaitedMembers(for: $0).isEmpty }

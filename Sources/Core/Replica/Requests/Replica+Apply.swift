@@ -87,7 +87,7 @@ extension Replica {
         unapplied.hasChangedSession = false
         if !flowControl.window.isEmpty { flowControl.window.advance(to: stateMachine.lastApplied, links, now: now) }
         freshness.applied(stateMachine.lastApplied)
-        answerReads()
+        answerReads(now: now)
     }
 
     var isApplyQueueFull: Bool { unapplied.byteCount > settings.maxPendingBytes }
@@ -173,6 +173,7 @@ extension Outcome {
         case .contents, .heap: "applying a change of a heap"
         case .session: "applying a change of a session log"
         case .lease: "applying a change of leases"
+        case .queue: "applying a change of a job queue"
         case .deletedAll: "applying a prefix delete"
         default: nil
         }

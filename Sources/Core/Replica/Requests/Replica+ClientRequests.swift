@@ -50,6 +50,12 @@ extension Replica {
         while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= limit {
             writes.deadlines.removeFirst()
             guard let write = writes.waiting[oldest.number] else { continue }
+            if case let format = write.operation.requiredFormat, format > stateMachine.diskFormat, acceptsWrites,
+                raft.leader != nil
+            {
+                finishWrite(oldest.number, upgradePending(format))
+                continue
+            }
             finishWrite(
                 oldest.number,
                 write.mayBeLogged
@@ -58,15 +64,9 @@ extension Replica {
         }
         while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: readGrace) <= limit {
             reads.deadlines.removeFirst()
-            guard reads.waiting.removeValue(forKey: oldest.id) != nil else { continue }
-            answer(
-                .failed(
-                    .unavailable(
-                        reason: lag.map {
-                            "\(identity.nodeID) cannot serve a linearizable read: \($0); use another node"
-                        } ?? reason
-                    )),
-                to: oldest.id)
+            guard let query = reads.waiting.removeValue(forKey: oldest.id) else { continue }
+            let cause = lag.map { "\(identity.nodeID) cannot serve a linearizable read: \($0); use another node" }
+            answer(query.failure(because: cause ?? reason), to: oldest.id)
         }
         writes.forgetAnswered()
         reads.forgetAnswered()
@@ -104,6 +104,17 @@ extension ContentsRequest {
         switch self {
         case .end, .unpin: true
         default: false
+        }
+    }
+}
+
+extension Query {
+    /// The answer if this node cannot get the state that it needs.
+    func failure(because reason: String) -> Answer {
+        if case .queue(.claimed) = self {
+            .failed(.outcomeUnknown(reason: reason))
+        } else {
+            .failed(.unavailable(reason: reason))
         }
     }
 }

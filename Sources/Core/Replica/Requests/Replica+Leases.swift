@@ -1,8 +1,8 @@
 import Raft
 import StateMachine
 
-/// The time that a leader gives leases. Only the leader measures it, by its monotonic clock, and a new one begins anew: so a lease lasts its
-/// time at least, whatever happens to leaders and clocks, and without a majority none ends.
+/// The time that a leader gives leases. Only the leader measures it, by its monotonic clock. A new one begins anew, except
+/// for the time that the log has for keys. So a lease lasts its time at least, and without a majority none ends.
 struct LeaseCountdowns {
     struct Countdown {
         private(set) var end: Instant
@@ -10,15 +10,15 @@ struct LeaseCountdowns {
         /// The leases in the queue that it is for: the keys of one transaction have one token.
         var leaseCount = 0
 
-        init(milliseconds: UInt64, from now: Instant) {
+        init(milliseconds: UInt64) {
             self.milliseconds = milliseconds
-            end = now
-            restart(from: now)
+            end = .zero
         }
 
         /// Begins anew. It is a little longer than the lease, for clocks that run fast and for renewals that wait in a socket.
-        mutating func restart(from now: Instant) {
-            end = now.advanced(byMilliseconds: milliseconds + grace)
+        /// - Parameter elapsed: the milliseconds that have passed already. The end never moves closer.
+        mutating func restart(from now: Instant, elapsed: UInt64 = 0) {
+            end = max(end, now.advanced(byMilliseconds: milliseconds - min(milliseconds, elapsed) + grace))
         }
 
         var grace: UInt64 { milliseconds / 256 + LeaseCountdowns.latenessMilliseconds }
@@ -47,6 +47,8 @@ struct LeaseCountdowns {
     /// entry in the log may be committed however long that takes.
     var expiry: (index: LogIndex, tokens: Set<UInt64>)?
 
+    var keyTimer = KeyClockTimer(start: .zero)
+
     /// Begins all countdowns anew.
     /// - Parameter lastApplied: the last entry whose grants are in the state; those of later ones are noted.
     mutating func restart(in term: Term, lastApplied: LogIndex) {
@@ -55,8 +57,9 @@ struct LeaseCountdowns {
     }
 
     /// Begins the countdown of a lease that is not in the queue.
-    mutating func begin(_ claim: LeaseClaim, milliseconds: UInt64, now: Instant) {
-        var countdown = running[claim.token] ?? Countdown(milliseconds: milliseconds, from: clock.reading(at: now))
+    mutating func begin(_ claim: LeaseClaim, milliseconds: UInt64, elapsed: UInt64 = 0, now: Instant) {
+        var countdown = running[claim.token] ?? Countdown(milliseconds: milliseconds)
+        countdown.restart(from: clock.reading(at: now), elapsed: elapsed)
         countdown.leaseCount += 1
         running[claim.token] = countdown
         lookAgain(at: claim, countdown, now: now)
@@ -79,6 +82,7 @@ struct LeaseCountdowns {
     mutating func lookAgain(at claim: LeaseClaim, _ countdown: Countdown, now: Instant) {
         let latest = clock.reading(at: now).advanced(byMilliseconds: LeaseCountdowns.longestPauseMilliseconds)
         queue.add(claim, at: min(countdown.end, latest))
+        if claim.name.starts(with: Lease.keyPrefix) { keyTimer.noteTTL(countdown.milliseconds, until: countdown.end) }
     }
 }
 
@@ -92,6 +96,7 @@ extension Replica {
         if leases.term != raft.currentTerm {
             leases = LeaseCountdowns()
             leases.restart(in: raft.currentTerm, lastApplied: stateMachine.lastApplied)
+            leases.keyTimer = KeyClockTimer(start: now)
         }
         if let stall = leases.clock.beginTurn(at: now, due: deadline), stateMachine.hasLeases {
             report(.warning, "this leader was stalled for \(stall) ms; all leases are extended by that time")
@@ -102,12 +107,16 @@ extension Replica {
         }
         guard !isStopping else { return }
         seekLeases(now: now)
+        tickKeyClock(now: now, wallClock: wallClock)
         endLeases(now: now, wallClock: wallClock)
     }
 
+    /// True once this leader's state has all that its predecessors have committed, such as the renewals of keys.
+    var hasAppliedOwnEntry: Bool { stateMachine.position.term == raft.currentTerm }
+
     /// Puts the next leases that were there when the countdowns began into the queue.
     private func seekLeases(now: Instant) {
-        guard let (first, lastToken) = leases.unseen else { return }
+        guard let (first, lastToken) = leases.unseen, hasAppliedOwnEntry else { return }
         leases.unseen = nil
         var looks = 0
         stateMachine.forEachLease(from: first) { name, lease in
@@ -117,7 +126,9 @@ extension Replica {
             }
             looks += 1
             if lease.token <= lastToken {
-                leases.begin(LeaseClaim(name: name, token: lease.token), milliseconds: lease.milliseconds, now: now)
+                let claim = LeaseClaim(name: name, token: lease.token)
+                let elapsed = name.starts(with: Lease.keyPrefix) ? stateMachine.elapsed(of: claim) : 0
+                leases.begin(claim, milliseconds: lease.milliseconds, elapsed: elapsed, now: now)
             }
             return true
         }
@@ -184,8 +195,9 @@ extension Replica {
     var leaseDeadline: Instant {
         guard raft.isLeader, !isStopping else { return .never }
         if let expiry = leases.expiry { return stateMachine.lastApplied < expiry.index ? .never : .zero }
-        guard leases.term == raft.currentTerm, leases.unseen == nil else { return .zero }
-        return leases.queue.nextTime.map { leases.clock.instant(of: max($0, leases.clock.earliestExpiry)) } ?? .never
+        guard leases.term == raft.currentTerm, leases.unseen == nil || !hasAppliedOwnEntry else { return .zero }
+        guard let look = leases.queue.nextTime else { return .never }
+        return leases.clock.instant(of: min(max(look, leases.clock.earliestExpiry), leases.keyTimer.next))
     }
 }
 
@@ -193,7 +205,7 @@ extension Query {
     /// The claims to the leases that are renewed.
     var renewedLeases: [LeaseClaim] {
         switch self {
-        case .renew(let claims): claims
+        case .renew(let claims), .confirmRenewal(let claims): claims
         case .regrant(let claim): [claim]
         default: []
         }

@@ -41,6 +41,15 @@ enum QuotaRefusal: Equatable {
     static let archivingReason: String = "writes arrive faster than conversations are archived to disk; retry later"
 }
 
+extension Operation {
+    fileprivate var addsJobs: Bool {
+        switch self {
+        case .queue(let command), .underLease(_, _, .queue(let command)): command.addsJobs
+        default: false
+        }
+    }
+}
+
 extension Replica {
     /// Finds what the requests of the next turn are held against, if it may have changed.
     func updateAdmission(now: Instant) {
@@ -87,9 +96,15 @@ extension Replica {
             """
     }
 
+    /// The part of the state's limit that new jobs leave free, in bytes, so that their handlers can still write.
+    private var jobReserve: Int { Int(clamping: min(admission.stateLimit, 1 << 60) / 10) }
+
     /// The reason why an operation may not enlarge the state; `nil` if it may.
     func quotaRefusal(of operation: Operation) -> QuotaRefusal? {
-        let growth = operation.byteCount + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
+        let reserve = operation.addsJobs ? jobReserve : 0
+        let growth =
+            operation.byteCount + reserve
+            + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
         let size: UInt64 = UInt64(admission.contentBytes + backlog + growth)
         guard size > admission.stateLimit, stateMachine.mayGrow(by: operation) else { return nil }
         return requestSpace(for: growth) ? .archiving : quotaRefusal(of: operation, growingTo: size)
@@ -116,7 +131,9 @@ extension Replica {
         // The old entries of a log stay until its smaller replacement is complete.
         let excess: UInt64 = size - admission.stateLimit
         if excess <= admission.stateLimit / 2, stateMachine.shrinksLog(by: operation) { return nil }
-        let cause = archiver.reasonForFullState(stateMachine).map { "; \($0)" } ?? ""
+        let cause =
+            operation.addsJobs
+            ? "; new jobs leave a tenth of it free" : archiver.reasonForFullState(stateMachine).map { "; \($0)" } ?? ""
         return .full(
             reason: """
                 the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \
@@ -135,7 +152,7 @@ extension Replica {
     /// The same for a command as it travels.
     func quotaRefusal(ofCommand bytes: [UInt8]) -> QuotaRefusal? {
         // Only commands that arrive while the state is nearly full are decoded. A short one may copy the longest list of chunks.
-        let growth = bytes.count + Manifest.maximumChunks * Manifest.chunkOverhead
+        let growth = bytes.count + jobReserve + Manifest.maximumChunks * Manifest.chunkOverhead
         guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
             // discarded: what cannot be read is invalid when it is applied, and adds nothing
             let command = try? Command.decode(bytes)

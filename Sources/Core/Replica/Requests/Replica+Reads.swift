@@ -191,7 +191,7 @@ extension Replica {
             freshness.confirmed(index, applied: stateMachine.lastApplied, at: asked.since)
             reads.confirmed.append(
                 PendingReads.Confirmed(index: index, ids: asked.ids, ending: Set(ending), since: asked.since))
-            answerReads()
+            answerReads(now: now)
         case .notLeader: retryReads(asked.ids, after: header.sender, now: now)
         }
     }
@@ -208,7 +208,7 @@ extension Replica {
     }
 
     /// Takes the engine's results for rounds of reads: confirmed, or to be asked elsewhere.
-    func finishReads(_ ready: Ready) {
+    func finishReads(_ ready: Ready, now: Instant) {
         for read in ready.reads {
             guard let round = reads.rounds.removeValue(forKey: read.id) else { continue }
             var ids: [ClientRequest.ID] = []
@@ -227,7 +227,7 @@ extension Replica {
         for id in ready.failedReads {
             for source in reads.rounds.removeValue(forKey: id)?.sources ?? [] { refuse(source) }
         }
-        if !ready.reads.isEmpty { answerReads() }
+        if !ready.reads.isEmpty { answerReads(now: now) }
     }
 
     private func refuse(_ source: PendingReads.Source) {
@@ -241,7 +241,7 @@ extension Replica {
     }
 
     /// Answers confirmed reads whose index is applied.
-    func answerReads() {
+    func answerReads(now: Instant) {
         guard !reads.confirmed.isEmpty else { return }
         let applied = stateMachine.lastApplied
         var later: [PendingReads.Confirmed] = []
@@ -253,6 +253,7 @@ extension Replica {
             tokenKnowledge.confirm(at: read.since)
             for id in read.ids {
                 guard let query = reads.waiting.removeValue(forKey: id) else { continue }
+                if case .renew(let claims) = query, logRenewal(of: claims, for: id, now: now) { continue }
                 answer(query, ending: read.ending, to: id)
             }
         }
@@ -262,8 +263,8 @@ extension Replica {
     /// Refuses reads that wait for an entry which the full disk of this node cannot take: another node can answer them.
     private func refuseReads(_ ids: [ClientRequest.ID]) {
         let reason = "node \(identity.nodeID) cannot follow the leader, because its disk is full; use another node"
-        for id in ids where reads.waiting.removeValue(forKey: id) != nil {
-            answer(.failed(.unavailable(reason: reason)), to: id)
+        for id in ids {
+            if let query = reads.waiting.removeValue(forKey: id) { answer(query.failure(because: reason), to: id) }
         }
     }
 
@@ -292,6 +293,8 @@ extension Replica {
         case .etcd(let operation): stateMachine.keyspace.answer(operation)
         case .revision: .revision(stateMachine.lastApplied)
         case .dryRun(let operation): dryRun(operation)
+        case .queue(.hasWork) where stateMachine.diskFormat < .v10 && upgradeObstacle(to: .v10) != nil:
+            upgradePending(.v10)
         default: state.read { $0.answer(query, ending: ending) }
         }
     }

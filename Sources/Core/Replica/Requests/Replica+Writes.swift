@@ -100,7 +100,15 @@ extension Replica {
     func startWrite(
         _ operation: Operation, key: IdempotencyKey? = nil, for client: ClientRequest.ID? = nil, now: Instant
     ) -> PendingWrites.Number? {
-        let operation = settings.maxSessionSize.map(operation.limitingSessionSize) ?? operation
+        var operation = settings.maxSessionSize.map(operation.limitingSessionSize) ?? operation
+        if stateMachine.diskFormat < .newest {
+            operation = operation.replacingAttachedLogs { _, _ in nil }
+            let format = operation.requiredFormat
+            if let client, acceptsWrites, format > stateMachine.diskFormat, upgradeObstacle(to: format) != nil {
+                answer(upgradePending(format), to: client)
+                return nil
+            }
+        }
         guard writes.waiting.count < settings.maxPendingRequests, writes.byteCount < settings.maxPendingBytes else {
             let reason = "\(writes.waiting.count) writes are waiting on this node; retry later"
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
@@ -141,11 +149,37 @@ extension Replica {
         if case .superseded = outcome {
             return finishWrite(number, .failed(.outcomeUnknown(reason: "its outcome is no longer stored")))
         }
+        if case .queue(.claimed(let claim)) = outcome, case .queue(let command)? = writes.waiting[number]?.operation {
+            return readJobs(of: claim, in: command.queue, for: number, now: now)
+        }
+        if case .noted = outcome, case .keyClock(.renew(let claims))? = writes.waiting[number]?.operation,
+            let client = removeWrite(number)?.client
+        {
+            // The leader may have ended one of them meanwhile.
+            needsFlush = true
+            return startRead(client, .confirmRenewal(claims), .linearizable, now: now)
+        }
         guard case .lease(.grantedBefore(let token)) = outcome, let write = removeWrite(number),
             let client = write.client, let name = write.operation.grantedLease
         else { return finishWrite(number, .outcome(outcome)) }
         // Only the leader knows whether that lease still lasts, and it has to last from now on.
         startRead(client, .regrant(LeaseClaim(name: name, token: token)), .linearizable, now: now)
+    }
+
+    /// Answers a claim from this node's state, once that has the claim's entry: the outcome has only the jobs' IDs.
+    private func readJobs(of claim: ClaimOutcome, in queue: QueueLayout, for number: PendingWrites.Number, now: Instant)
+    {
+        guard let write = removeWrite(number), let client = write.client else { return }
+        let query = Query.queue(.claimed(queue, claim))
+        for id in [client] + write.retries {
+            if claim.token <= stateMachine.lastApplied || claim.taken.isEmpty && claim.setAside.isEmpty {
+                if let result = result(of: query, for: id) { answer(result, to: id) }
+            } else {
+                reads.waiting.set(query, forKey: id)
+                reads.deadlines.append((now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds), id))
+                reads.confirmed.append(PendingReads.Confirmed(index: claim.token, ids: [id], ending: [], since: .zero))
+            }
+        }
     }
 
     func removeWrite(_ number: PendingWrites.Number) -> PendingWrites.Write? {

@@ -22,7 +22,8 @@ extension StateMachine {
         // The bytes are not in the state.
         case .excerpt(let query): .heap(.heap(heap(query.heap)))
         case .lease(let query): .lease(answer(query))
-        case .renew(let claims): .renewed(claims.map { milliseconds(of: $0, ending) })
+        case .queue(let query): .queue(answer(query))
+        case .renew(let claims), .confirmRenewal(let claims): .renewed(claims.map { milliseconds(of: $0, ending) })
         case .regrant(let claim):
             .outcome(
                 milliseconds(of: claim, ending).map { .lease(.granted(token: claim.token, milliseconds: $0)) }

@@ -39,7 +39,7 @@ extension Replica {
             now: now
         )
         abandonProposals(through: state.position.index, now: now)
-        answerReads()
+        answerReads(now: now)
         return true
     }
 
@@ -87,7 +87,7 @@ extension Replica {
     }
 
     /// The snapshot and the log behind it are durable.
-    func snapshotInstalled() {
+    func snapshotInstalled(now: Instant) {
         guard let key = receiver.key else { preconditionFailure("a snapshot was installed that nobody sent") }
         receiver.reset()
         receiver.hasFile = false

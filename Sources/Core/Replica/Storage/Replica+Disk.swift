@@ -85,7 +85,7 @@ extension Replica {
             raft.step(.persisted(position), now: now)
             sealDeadline = now.advanced(byMilliseconds: settings.sealDelayMilliseconds)
         case .seal: break
-        case .install: snapshotInstalled()
+        case .install: snapshotInstalled(now: now)
         }
         emit(released)
     }

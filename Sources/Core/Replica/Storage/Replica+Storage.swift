@@ -150,7 +150,7 @@ extension Replica {
             if state != .full { storage.isOverrun = false }
             raft.step(.storage(state), now: now)
             reportStorage()
-            answerReads()
+            answerReads(now: now)
         }
     }
 

@@ -51,7 +51,8 @@ struct ElementHasher {
         case entry, put, delete, session, answer, keyed, logEntry, log, heap, mcpSession, token, tokenTable, lease,
             diskFormat, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings,
             sessionState,
-            statePair, purges, redactedScope, archivedBlock, archivedSpan, changeOrder, removedDisks
+            statePair, purges, redactedScope, archivedBlock, archivedSpan, changeOrder, removedDisks, keyTick,
+            keyRenewal
     }
 
     // The first 256 bits of the fraction of π: no choice of ours.

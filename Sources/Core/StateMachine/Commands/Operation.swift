@@ -26,6 +26,8 @@ public indirect enum Operation: Sendable, Equatable {
     case etcd(EtcdCommand)
     case backup(BackupCommand)
     case purge(PurgeCommand)
+    case queue(QueueCommand)
+    case keyClock(KeyClockCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
     case underLease(LeaseClaim, ends: Bool = false, Operation)
     /// A put or a transaction, whose keys expire.
@@ -62,7 +64,9 @@ public indirect enum Operation: Sendable, Equatable {
         case .deleteAll(let prefix), .deleteSessions(let prefix): prefix.count
         case .announce(let attributes): attributes.byteCount
         case .publishSettings(let settings): settings.byteCount
-        case .compareHashes, .expireSessions, .purge: 0
+        case .queue(let command): command.byteCount
+        case .keyClock(.renew(let claims)): claims.reduce(0) { $0 + 16 + $1.name.count }
+        case .compareHashes, .expireSessions, .purge, .keyClock: 0
         case .reportHash: HashReport.byteCount
         case .upgrade: 1
         }
@@ -77,11 +81,12 @@ public indirect enum Operation: Sendable, Equatable {
         case .heap(let command): command.mayGrowState
         case .contents(let command): command.mayGrowState
         case .etcd(let command): command.mayGrowState
+        case .queue(let command): command.addsJobs
         case .lease(let command): if case .grant = command { true } else { false }
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions, tokens and backups have limits of their own.
         case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes,
-            .reportHash, .upgrade, .deleteSessions, .expireSessions, .purge:
+            .reportHash, .upgrade, .deleteSessions, .expireSessions, .purge, .keyClock:
             false
         }
     }
@@ -104,10 +109,11 @@ extension Operation {
     /// True for changes of what clients keep. Only these may stand in ``underLease(_:ends:_:)``.
     public var mayBeUnderLease: Bool {
         switch self {
-        case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll, .deleteSessions:
+        case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll, .deleteSessions,
+            .queue:
             true
         case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes, .reportHash,
-            .upgrade, .expireSessions, .purge:
+            .upgrade, .expireSessions, .purge, .keyClock:
             false
         }
     }
@@ -124,7 +130,8 @@ extension Operation {
     /// The same operation, which is rejected if it grows a session log beyond `limit` bytes.
     public func limitingSessionSize(to limit: UInt64) -> Operation {
         switch self {
-        case .session(let command): .session(SessionCommand(command.session, command.action, sizeLimit: limit))
+        case .session(let command):
+            .session(SessionCommand(command.session, command.action, sizeLimit: limit, attached: command.attached))
         case .underLease(let claim, let ends, let inner):
             .underLease(claim, ends: ends, inner.limitingSessionSize(to: limit))
         default: self
@@ -179,6 +186,8 @@ extension Operation: ByteEncodable {
         case .deleteSessions(let prefix): writer.append(kind: 20, prefix)
         case .expireSessions: writer.append(kind: 21)
         case .purge(let command): writer.append(kind: 22, command)
+        case .queue(let command): writer.append(kind: 23, command)
+        case .keyClock(let command): writer.append(kind: 24, command)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -231,6 +240,8 @@ extension Operation: ByteEncodable {
         case 20: self = .deleteSessions(prefix: try reader.readName())
         case 21: self = .expireSessions
         case 22: self = .purge(try PurgeCommand(reading: &reader))
+        case 23: self = .queue(try QueueCommand(reading: &reader))
+        case 24: self = .keyClock(try KeyClockCommand(reading: &reader))
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

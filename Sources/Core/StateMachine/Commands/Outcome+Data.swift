@@ -8,7 +8,7 @@ extension Outcome {
         case .etcd(let result): result.response?.carriesData ?? false
         case .heap(.tags(let tags, _)): !tags.isEmpty
         case .deletedAll(_, _, let next): next != nil
-        case .session(.headMismatch(.some)), .session(.logTooLarge), .lease(.held): true
+        case .session(.headMismatch(.some)), .session(.logTooLarge), .lease(.held), .queue: true
         case .put, .delete, .preconditionFailed, .session, .heap, .contents, .mcpSession, .token, .lease, .backup,
             .leaseLost, .noted, .invalid, .superseded, .keyReused, .retryTableFull, .purgeRequested, .erased:
             false

@@ -22,6 +22,7 @@ public enum Outcome: Sendable, Equatable {
     case lease(LeaseOutcome)
     indirect case etcd(EtcdResult)
     case backup(BackupOutcome)
+    indirect case queue(QueueOutcome)
     /// Nothing changed: the claimed lease has ended.
     case leaseLost
     /// The member's attributes or the hash of its state were recorded, or ignored if it is no member.
@@ -53,7 +54,7 @@ public enum Outcome: Sendable, Equatable {
         switch self {
         case .put, .delete, .deletedAll, .session(.appended), .session(.forked), .session(.trimmed), .session(.deleted),
             .heap(.tags), .heap(.cleared), .contents(.written), .contents(.deleted), .lease(.granted),
-            .lease(.released), .session(.written), .session(.appendedToEmpty), .session(.staged):
+            .lease(.released), .session(.written), .session(.appendedToEmpty), .session(.staged), .queue:
             true
         case .transaction(_, let succeeded, _): succeeded
         default: false
@@ -68,6 +69,7 @@ public enum Outcome: Sendable, Equatable {
         case .session(let outcome): outcome.extraByteCount
         case .heap(let outcome): outcome.extraByteCount
         case .etcd(let result): result.byteCount
+        case .queue(let outcome): outcome.extraByteCount
         case .contents: ContentsOutcome.extraByteCount
         case .lease(.held(let lease)): lease.byteCount
         case .deletedAll(_, _, let next): next?.count ?? 0
@@ -96,7 +98,7 @@ public enum Outcome: Sendable, Equatable {
 //     3 preconditionFailed    present u8 (0 or 1), revision u64 if it is 1
 //     5 invalid               reason: length, UTF-8
 //     6 transaction           revision u64, succeeded u8 (0 or 1), count, results
-//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents, 19 backup   see the file of the command
+//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents, 19 backup, 22 queue   see the file of the command
 //     16 deletedAll           revision u64, count u64, u8 (0: nothing remains), next key (length, bytes) if it is 1
 //     18 etcd                 length, protobuf as in EtcdCommand.swift
 //     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost, 21 erased   nothing
@@ -144,6 +146,7 @@ extension Outcome {
         case .leaseLost: writer.append(kind: 15)
         case .purgeRequested(let index): writer.append(kind: 20, index)
         case .erased: writer.append(kind: 21)
+        case .queue(let outcome): writer.append(kind: 22, outcome)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
     }
@@ -190,6 +193,7 @@ extension Outcome {
         case 19: self = .backup(try BackupOutcome(reading: &reader))
         case 20: self = .purgeRequested(index: try reader.readUInt64())
         case 21: self = .erased
+        case 22: self = .queue(try QueueOutcome(reading: &reader))
         default: throw .malformed("the outcome \(number) is unknown")
         }
     }

@@ -29,6 +29,7 @@ struct KeyValueStore: Sendable {
 
     /// The keys that end with leases of etcd, each behind the name of its lease. Follows from `map`.
     private var leased = OrderedMap<Bool>()
+    private(set) var waitingJobs = WaitingJobIndex()
 
     /// The number of keys.
     var count: Int { map.count }
@@ -63,6 +64,7 @@ struct KeyValueStore: Sendable {
             bytes += value.count - previous.versioned.value.count
         } else {
             bytes += KeyValueStore.byteCount(key, value)
+            if WaitingJobIndex.mayIndex(key) { waitingJobs.insert(key, revision: position.revision) }
         }
         history.keys.append(position, key: key, value: value, hash: .put(hash, number: position.number))
         return previous?.versioned
@@ -75,6 +77,7 @@ struct KeyValueStore: Sendable {
         guard let previous = map.remove(key) else { return nil }
         bytes -= KeyValueStore.byteCount(key, previous.versioned.value)
         hash -= previous.hash
+        if WaitingJobIndex.mayIndex(key) { waitingJobs.remove(key) }
         if history.revisions.isCounting {
             let revision = history.revisions.revision(forEntryAt: position.revision)
             history.revisions.append(KeyChange(revision: revision, key: key, before: previous, after: nil))
@@ -201,6 +204,7 @@ extension KeyValueStore {
             guard map.append(key, KeyEntry(Versioned(value: value, revision: revision), hash: hash)) else {
                 throw .malformed("the keys do not ascend")
             }
+            if WaitingJobIndex.mayIndex(key) { store.waitingJobs.insert(key, revision: nil) }
             store.hash += hash
             store.bytes += KeyValueStore.byteCount(key, value)
         }

@@ -3,7 +3,7 @@ import Raft
 
 /// The leases that are held, by name. A copy takes O(1).
 ///
-/// Time does not count here: the leader measures it, and ends leases by ``LeaseCommand/expire(_:term:)``.
+/// Time does not count here, apart from the ``KeyClock``: the leader measures it, and ends leases by ``LeaseCommand/expire(_:term:)``.
 struct Leases: Sendable {
     /// The bytes that a lease takes beside its texts.
     static let overhead = 192
@@ -15,6 +15,8 @@ struct Leases: Sendable {
     private(set) var hash = StateHash.zero
     /// Those that were granted last: so the leader need not look for the ones whose time begins. No part of the state.
     private(set) var latest = LeaseGrants(token: 0, milliseconds: 0)
+
+    var keyClock = KeyClock()
 
     var count: Int { leases.count }
 
@@ -48,6 +50,7 @@ struct Leases: Sendable {
     private mutating func end(_ claim: LeaseClaim, _ ended: inout [LeasedKey]) -> Bool {
         guard isHeld(claim), let lease = leases.remove(claim.name) else { return false }
         forget(claim.name, lease)
+        keyClock.forget(claim.name)
         ended += lease.keys
         return true
     }
@@ -91,6 +94,7 @@ struct Leases: Sendable {
             let isEmpty = keepKeys(of: name) { !isStale($0) }.isEmpty
             if isEmpty, name.starts(with: Lease.keyPrefix), lease.owner == name, let removed = leases.remove(name) {
                 forget(name, removed)
+                keyClock.forget(name)
             }
             return true
         }

@@ -35,7 +35,7 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
 
 extension DiskFormat {
     /// The oldest release that a member may run in this format.
-    public var requiredRelease: Release { .oldestPeer }
+    public var requiredRelease: Release { self < .v10 ? .oldestPeer : Release(0, 12) }
 }
 
 extension MemberAttributes {

@@ -28,8 +28,11 @@ public struct SessionCommand: Sendable, Equatable {
     public let action: Action
     /// `--max-session-size` of the node that received the request, in bytes.
     let sizeLimit: UInt64?
+    /// The logs that a delete takes along; `nil` for none.
+    public internal(set) var attached: AttachedLogs?
 
-    public init(_ session: [UInt8], _ action: Action, sizeLimit: UInt64? = nil) {
+    public init(_ session: [UInt8], _ action: Action, sizeLimit: UInt64? = nil, attached: AttachedLogs? = nil) {
+        self.attached = attached
         self.sizeLimit = sizeLimit
         self.session = session
         self.action = action
@@ -88,6 +91,7 @@ public enum ExpectedHead: Sendable, Equatable {
 //
 //     session        length, bytes
 //     size limit     u8 12 and u64, if there is one
+//     attached logs  u8 13 and the bytes in AttachedLogs.swift, if there are any
 //     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork,
 //                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift,
 //                         9: extended write, 10: stage, as in StageBatch.swift,
@@ -103,6 +107,7 @@ extension SessionCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(session)
         if let sizeLimit { writer.append(kind: 12, sizeLimit) }
+        if let attached { writer.append(kind: 13, attached) }
         switch action {
         case .append(let entry, let expected, let index, let tags):
             let hasMore = index != nil || entry.meta != nil || !tags.isEmpty
@@ -130,7 +135,9 @@ extension SessionCommand: ByteEncodable {
         session = try reader.readName()
         let first = try reader.readUInt8()
         sizeLimit = first == 12 ? try reader.readUInt64() : nil
-        let kind = first == 12 ? try reader.readUInt8() : first
+        let second = first == 12 ? try reader.readUInt8() : first
+        attached = second == 13 ? try AttachedLogs(reading: &reader) : nil
+        let kind = second == 13 ? try reader.readUInt8() : second
         switch kind {
         case 1:
             let expected = try ExpectedHead(reading: &reader)

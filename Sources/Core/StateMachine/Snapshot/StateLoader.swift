@@ -66,6 +66,8 @@ struct StateLoader: Sendable {
         case .purges: state.purges = try PurgeState(reading: &reader, end: end)
         case .changeOrder: state.changeOrder.advance(to: try reader.readUInt64())
         case .removedDisks: try state.removedDisks.restore(from: &reader)
+        case .keyTicks: try state.leases.keyClock.restoreTick(from: &reader, end: end)
+        case .keyRenewals: try state.leases.keyClock.restoreRenewal(from: &reader, end: end)
         case .diskFormat: state.diskFormat = try DiskFormat(reading: &reader)
         }
     }

@@ -82,6 +82,12 @@ public struct AccessRules: Sendable, Equatable {
         isAdministrator || write.contains { $0.resource == resource && $0.contains(name) }
     }
 
+    /// True if everything that begins with `prefix` may be read.
+    public func mayReadAll(_ resource: Resource, prefix: [UInt8]) -> Bool {
+        mayWriteAll(resource, prefix: prefix)
+            || read.contains { $0.resource == resource && $0.contains(prefix: prefix) }
+    }
+
     /// True if everything that begins with `prefix` may be written.
     public func mayWriteAll(_ resource: Resource, prefix: [UInt8]) -> Bool {
         isAdministrator || write.contains { $0.resource == resource && $0.contains(prefix: prefix) }

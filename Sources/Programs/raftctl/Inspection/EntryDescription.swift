@@ -41,6 +41,18 @@ struct EntryDescription {
         }
     }
 
+    private static func words(_ action: QueueCommand.Action) -> String {
+        switch action {
+        case .add(let jobs): "add \(jobs.map { ShownText.shown($0.id) }.joined(separator: ", "))"
+        case .claim(let claim, let outcomes):
+            (outcomes.map { "\(ShownText.shown($0.id)) \($0.result)" }
+                + ["claim \(claim.count) for \(ShownText.shown(claim.worker))"]).joined(separator: ", ")
+        case .retry(let id, let condition): "retry \(ShownText.shown(id))\(words(condition))"
+        case .cancel(let id, let condition): "cancel \(ShownText.shown(id))\(words(condition))"
+        case .cancelAll(let prefix): "cancel \(ShownText.shown(prefix))*"
+        }
+    }
+
     private static func words(_ operation: Operation) -> String {
         switch operation {
         case .put(let key, let value, let condition):
@@ -57,6 +69,10 @@ struct EntryDescription {
         case .session(let command):
             return "session \(ShownText.shown(command.session)): \(words(command.action))"
         case .deleteSessions(let prefix): return "delete sessions \(ShownText.shown(prefix))*"
+        case .queue(let command): return "queue \(ShownText.shown(command.queue.name)): \(words(command.action))"
+        case .keyClock(.tick(let milliseconds, _)): return "count \(milliseconds) ms for the TTLs of keys"
+        case .keyClock(.renew(let claims)):
+            return "renew \(claims.map { ShownText.shown($0.name) }.joined(separator: ", "))"
         case .expireSessions: return "delete expired sessions"
         case .heap(let command):
             return "heap \(ShownText.shown(command.heap)): \(words(command.action))"

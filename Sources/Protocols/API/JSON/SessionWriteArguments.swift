@@ -99,7 +99,7 @@ extension SessionMessage {
 }
 
 extension Arguments {
-    fileprivate func boolean(_ name: String) throws(ArgumentFailure) -> Bool? {
+    func boolean(_ name: String) throws(ArgumentFailure) -> Bool? {
         guard let value = value(name) else { return nil }
         guard let flag = value.bool else { throw ArgumentFailure(name, "must be true or false") }
         return flag

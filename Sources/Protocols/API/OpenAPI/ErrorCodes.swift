@@ -152,6 +152,8 @@ enum ErrorCodes {
         and that a proxy passes on %2F unchanged
         unsupported_media_type | 415 | `Content-Type` is wrong, or an upload has a `Content-Encoding` | Send JSON as \
         `application/json`, and uploads unencoded
+        upgrade_pending | 503 | The request needs a disk format that the cluster has not reached | Finish the upgrade, \
+        as the message says
         uri_too_long | 414 | The request line is too long | Shorten the path or the query
         value_too_large | 413 | A value exceeds `--max-value-size`, or a conversation write exceeds \
         `--max-append-size` | Store the data as a heap, or raise the option

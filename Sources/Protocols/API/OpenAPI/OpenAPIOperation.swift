@@ -51,7 +51,7 @@ struct OpenAPITag: Sendable {
 
     static var all: [OpenAPITag] {
         [
-            keys, sessions, heaps, leases, tokens, backups, storage, cluster, membership, probes, mcp, gateway,
+            keys, sessions, heaps, leases, queues, tokens, backups, storage, cluster, membership, probes, mcp, gateway,
             etcdProbes, node,
         ]
     }

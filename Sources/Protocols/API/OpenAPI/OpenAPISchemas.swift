@@ -4,7 +4,9 @@ import StateMachine
 /// The schemas of `/openapi.json`, in the notation of ``SchemaText``.
 enum OpenAPISchemas {
     static var all: JSONObject {
-        let tables: [String] = [common, keys, sessions, heaps, leases, tokens, backups, storage, cluster, protocols]
+        let tables: [String] = [
+            common, keys, sessions, heaps, leases, queues, tokens, backups, storage, cluster, protocols,
+        ]
         var schemas = JSONObject(tables.flatMap(SchemaText.schemas))
         schemas["ErrorCode"] = ErrorCodes.schema
         return schemas

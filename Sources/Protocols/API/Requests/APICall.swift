@@ -9,6 +9,8 @@ public struct APICall: Sendable {
     public let respond: @Sendable (Answer) -> HTTPResponse
     /// `nil` for a request that is answered as soon as it can be.
     public let wait: LeaseWait?
+    /// Delays `question` until there is a job for it.
+    public internal(set) var jobWait: JobWait?
     /// Makes a second call of the answer, which then gives the response. Ignored with `wait`.
     public internal(set) var followUp: (@Sendable (Answer) -> APICall?)?
 

@@ -9,6 +9,8 @@ public struct APIRequest: Sendable {
     let parameters: QueryParameters
     /// The variable part of the path, still percent-encoded; `nil` if the query has it as `name`.
     let chosenPart: ArraySlice<UInt8>?
+    /// The second variable part, likewise.
+    let member: ArraySlice<UInt8>?
     /// `--max-value-size`, in bytes.
     let maxValueSize: Int
     /// `--max-append-size`, in bytes.
@@ -104,19 +106,22 @@ public struct APIRequest: Sendable {
     /// The result of `read` for the body, a JSON object.
     /// - Throws: 415 if the body is not JSON; 400 if it is malformed, with `code` if `read` fails.
     func readObject<Value>(
-        _ code: String, maxDepth: Int = 64, maxValues: Int = .max, _ read: (JSONObject) throws -> Value
+        _ code: String, maxDepth: Int = 64, maxValues: Int = .max, tolerance: JSONParser.Tolerance = .nothing,
+        _ read: (JSONObject) throws -> Value
     ) throws(APIError) -> Value {
-        guard let object = try json(maxDepth: maxDepth, maxValues: maxValues).object else {
+        guard let object = try json(maxDepth: maxDepth, maxValues: maxValues, tolerance: tolerance).object else {
             throw .badRequest("invalid_body", "the body must be a JSON object")
         }
         return try APIError.unlessRead(code) { try read(object) }
     }
 
     /// - Throws: 415 or 400.
-    func json(maxDepth: Int = 64, maxValues: Int = .max) throws(APIError) -> JSONValue {
+    func json(maxDepth: Int = 64, maxValues: Int = .max, tolerance: JSONParser.Tolerance = .nothing) throws(APIError)
+        -> JSONValue
+    {
         try http.requireJSON()
         return try APIError.unlessRead("invalid_json") {
-            try SavedText.json(http.body, maxDepth: maxDepth, maxValues: maxValues)
+            try SavedText.json(http.body, maxDepth: maxDepth, maxValues: maxValues, tolerance: tolerance)
         }
     }
 }

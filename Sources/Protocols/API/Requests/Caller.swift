@@ -87,6 +87,9 @@ extension Caller {
             return question
         }
         switch question {
+        case .write(let operation, let key) where operation.deletionWithAttachedLogs != nil:
+            try check(operation)
+            return .write(operation.replacingAttachedLogs { $1.narrowed(of: $0.session, to: rules) }, key: key)
         case .write(let operation, _), .contents(.store(_, let operation, _)),
             .contents(.finish(_, _, let operation, _)):
             try check(operation)
@@ -139,11 +142,14 @@ extension Caller {
             try check(operation)
         case .deleteAll(let prefix): try requireWriteAll(.keys, prefix: prefix)
         case .deleteSessions(let prefix): try requireWriteAll(.sessions, prefix: prefix)
+        case .queue(let command):
+            try requireWriteAll(.keys, prefix: command.queue.root)
+            if case .claim = command.action { try requireWriteAll(.leases, prefix: command.queue.root) }
         // A caller finds only its own sessions.
         case .mcpSession: break
         case .token, .backup, .lease(.expire), .contents(.sweep), .contents(.archive), .announce, .publishSettings,
             .compareHashes,
-            .reportHash, .upgrade, .expireSessions, .purge:
+            .reportHash, .upgrade, .expireSessions, .purge, .keyClock:
             throw forbidden("administer the cluster")
         }
     }
@@ -181,7 +187,9 @@ extension Caller {
                 ? Lease.name(ofKey: try narrowed(.keys, Array(prefix.dropFirst(Lease.keyPrefix.count))))
                 : try narrowed(.leases, prefix)
             return .lease(.list(prefix: narrowed, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
-        case .renew(let claims): for claim in claims { try requireLease(.write, claim.name) }
+        case .renew(let claims), .confirmRenewal(let claims):
+            for claim in claims { try requireLease(.write, claim.name) }
+        case .queue(let query): try check(query)
         case .etcd(let operation): try check(operation)
         case .dryRun(let operation): try check(operation)
         case .revision, .regrant, .leaseTime: break
@@ -214,6 +222,20 @@ extension Caller {
             .tail(let session, _, _), .summary(let session):
             try require(.read, .sessions, session)
             return query
+        }
+    }
+
+    private func check(_ query: QueueQuery) throws(Forbidden) {
+        switch query {
+        case .hasWork(let queue, let claim, _): try check(.queue(QueueCommand(queue, .claim(claim, outcomes: []))))
+        case .stats(let queue, _), .jobs(let queue, _, _, _, _, _, _), .job(let queue, _, _), .claimed(let queue, _):
+            guard !rules.mayReadAll(.keys, prefix: queue.root) else { return }
+            throw forbidden("read \(AccessRules.Scope(resource: .keys, name: queue.root, isPrefix: true).text)", .keys)
+        case .queues:
+            // The query omits what the caller may not read, but an empty list would say that there are no jobs.
+            let prefix = QueueLayout.prefix
+            let isPartly = (rules.read + rules.write).contains { $0.resource == .keys && $0.name.starts(with: prefix) }
+            guard isPartly || rules.mayReadAll(.keys, prefix: prefix) else { throw forbidden("read any queue", .keys) }
         }
     }
 

@@ -93,6 +93,10 @@ extension QueryParameter {
     static let dryRun = QueryParameter(
         "dry_run", flag, "Change nothing. Respond with the write's error, or else with `dry_run` and `limit`.")
     static let info = QueryParameter("info", flag, "Also return the description of the session log, as `info`.")
+    static let attached = QueryParameter(
+        "attached", "boolean",
+        "Also delete the log's replies, pending messages and paused run. The default, unless If-Match names a revision."
+    )
     static let stageID = QueryParameter("id", "Name", "The id of the stage.", isRequired: true)
     static let fields = QueryParameter(
         "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,

@@ -25,6 +25,7 @@ extension APIError {
             case .unavailable(let reason): .unavailable(reason)
             case .chunkMissing(let reason): .missingContents(reason)
             case .overloaded(let reason): .overloaded(reason)
+            case .upgradePending(let reason): .unavailable(reason, "upgrade_pending")
             case .noSpace(let reason): APIError(.insufficientStorage, "no_space", reason)
             case .quotaExceeded(let reason): APIError(.insufficientStorage, "quota_exceeded", reason)
             case .forbidden(let reason, let resource): APIError(Forbidden(description: reason, resource: resource))
@@ -79,7 +80,7 @@ extension APIError {
                     .conflict, "too_many_keys",
                     "at most \(Lease.maximumKeys) keys may be attached to one lease; acquire another lease for more")
             case .put, .delete, .deletedAll, .transaction, .session, .heap, .contents, .etcd, .mcpSession, .token,
-                .lease, .backup, .noted, .purgeRequested:
+                .lease, .backup, .noted, .purgeRequested, .queue:
                 .unexpectedAnswer
             }
     }

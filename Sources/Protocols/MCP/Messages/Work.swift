@@ -38,7 +38,7 @@ extension RPCError {
                 .unavailable(
                     "the write may or may not have happened: \(reason)", code: "outcome_unknown",
                     status: .gatewayTimeout, revision)
-            case .unavailable(let reason), .chunkMissing(let reason):
+            case .unavailable(let reason), .chunkMissing(let reason), .upgradePending(let reason):
                 .unavailable(reason, code: "unavailable", revision)
             case .overloaded(let reason): .unavailable(reason, code: "overloaded", revision)
             case .noSpace(let reason): .unavailable(reason, code: "no_space", status: .insufficientStorage, revision)

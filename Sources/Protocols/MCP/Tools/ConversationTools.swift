@@ -63,7 +63,8 @@ enum ConversationTools {
         switch (try call.arguments.name("session"), try call.arguments.name("prefix"), try call.condition()) {
         case (let session?, nil, let condition):
             target = session
-            operation = .session(SessionCommand(session, condition == .none ? .delete : .deleteIf(condition)))
+            let action: SessionCommand.Action = condition == .none ? .delete : .deleteIf(condition)
+            operation = .session(SessionCommand(session, action, attached: AttachedLogs()))
         case (nil, let prefix?, .none): (target, operation) = (prefix, .deleteSessions(prefix: prefix))
         case (nil, _?, _): throw ArgumentFailure("expected_revision", "applies to `session`, not to `prefix`")
         default: throw ArgumentFailure("session", "or `prefix` must be given, but not both")

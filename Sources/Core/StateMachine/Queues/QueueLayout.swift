@@ -1,0 +1,146 @@
+import Bytes
+
+/// The names of one job queue's keys and leases. docs/reference/jobs.md specifies them.
+public struct QueueLayout: Sendable, Equatable {
+    public static let prefix = Array("queues/".utf8)
+    /// The longest name of a queue, in bytes.
+    public static let maximumNameCount = 200
+    /// The longest name of a worker, in bytes.
+    public static let maximumWorkerCount = 128
+
+    static let slash = UInt8(ascii: "/")
+    /// The digits of a due time in a key.
+    private static let timeDigits = 16
+    static let latestTime: UInt64 = 9_999_999_999_999_999
+
+    public let name: [UInt8]
+    /// `queues/NAME/`, the prefix of all its keys and leases.
+    public let root: [UInt8]
+
+    public init(_ name: [UInt8]) {
+        self.name = name
+        root = Self.prefix + name + [Self.slash]
+    }
+
+    /// The queue that a key or a lease belongs to.
+    public init?(of key: [UInt8]) {
+        guard KeyOrder.key(key, startsWith: Self.prefix),
+            let end = key[Self.prefix.count...].firstIndex(of: Self.slash), end > Self.prefix.count
+        else { return nil }
+        self.init(Array(key[Self.prefix.count..<end]))
+    }
+
+    /// True for text of 1 to `limit` bytes that can be one segment of a key.
+    public static func isSegment(_ text: [UInt8], limit: Int) -> Bool {
+        (1...limit).contains(text.count) && !text.contains(slash) && Key.isText(text)
+    }
+
+    // MARK: Keys
+
+    public func record(_ id: [UInt8] = []) -> [UInt8] { path("jobs/", id) }
+    func running(_ id: [UInt8] = []) -> [UInt8] { path("live/running/", id) }
+    func failed(_ id: [UInt8] = []) -> [UInt8] { path("failed/", id) }
+
+    /// - Parameter position: see ``position(time:id:)``; empty for the prefix of all such keys.
+    func waiting(isDelayed: Bool, _ position: [UInt8] = []) -> [UInt8] {
+        path(isDelayed ? "live/delayed/" : "live/ready/", position)
+    }
+
+    /// `TIME/ID`, by which waiting jobs are ordered.
+    /// - Parameter time: Unix time in microseconds.
+    static func position(time: UInt64, id: [UInt8]) -> [UInt8] {
+        let digits = String(min(time, latestTime)).utf8
+        return Array(repeating: UInt8(ascii: "0"), count: timeDigits - digits.count) + digits + [slash] + id
+    }
+
+    /// The parts of a waiting job's key; `nil` for any other key of this queue. Without a valid time, the job is due.
+    func waitingJob(at key: [UInt8]) -> (id: [UInt8], time: UInt64)? {
+        let rest = key[root.count...]
+        guard let folder = ["live/ready/", "live/delayed/"].first(where: { rest.starts(with: $0.utf8) }) else {
+            return nil
+        }
+        let position = rest.dropFirst(folder.utf8.count)
+        let digits = position.prefix(Self.timeDigits).map { UInt64($0 &- UInt8(ascii: "0")) }
+        guard position.dropFirst(Self.timeDigits).first == Self.slash, digits.allSatisfy({ $0 < 10 }) else {
+            return (Array(position), 0)
+        }
+        return (Array(position.dropFirst(Self.timeDigits + 1)), digits.reduce(0) { $0 * 10 + $1 })
+    }
+
+    // MARK: Leases
+
+    /// The prefix of the leases of running jobs. Each has the job's ID as its value, and its worker as its owner.
+    var leases: [UInt8] { path("held/", []) }
+    /// The prefix of the lease of the one job that runs alone.
+    var aloneLeases: [UInt8] { path("held/alone/", []) }
+    /// The prefix of the leases that keep cancelled jobs listed until their handlers have ended.
+    var cancelledLeases: [UInt8] { path("held/cancelled/", []) }
+
+    /// The prefix of a worker's other leases, or of those whose jobs have had so many deaths.
+    func leases(of worker: [UInt8], deaths: UInt64? = nil) -> [UInt8] {
+        path("held/worker/", worker + [Self.slash] + (deaths.map { Array("\($0)/".utf8) } ?? []))
+    }
+
+    private func path(_ folder: String, _ rest: [UInt8]) -> [UInt8] {
+        var key: [UInt8] = []
+        key.reserveCapacity(root.count + folder.utf8.count + rest.count)
+        key += root
+        key += folder.utf8
+        key += rest
+        return key
+    }
+}
+
+/// Finds the waiting keys of a job by its ID, although they are ordered by time. It follows from the keys.
+struct WaitingJobIndex: Sendable {
+    /// The waiting keys, each under its queue's root, the job's ID, a zero byte and the rest of the key.
+    private var keys = OrderedMap<[UInt8]>()
+    /// The name of a queue for each waiting key that it has got. Nodes may differ in this.
+    var arrivals = RecentChanges<[UInt8]>()
+
+    /// A cheap test that spares most other keys the call.
+    @inline(__always)
+    static func mayIndex(_ key: [UInt8]) -> Bool { key.first == UInt8(ascii: "q") }
+
+    mutating func insert(_ key: [UInt8], revision: UInt64?) {
+        guard let (queue, entry) = Self.entry(for: key) else { return }
+        keys.put(entry, key)
+        if let revision { arrivals.note(queue.name, at: revision) }
+    }
+
+    mutating func remove(_ key: [UInt8]) {
+        if let (_, entry) = Self.entry(for: key) { keys.remove(entry) }
+    }
+
+    /// The waiting keys of one job, or of up to `limit` jobs whose IDs have a prefix.
+    func keys(of id: [UInt8], isPrefix: Bool = false, in queue: QueueLayout, limit: Int = .max) -> [[UInt8]] {
+        let prefix = isPrefix ? queue.root + id : queue.root + id + [0]
+        var found: [[UInt8]] = []
+        keys.forEach(from: prefix) { entry, key in
+            guard KeyOrder.key(entry, startsWith: prefix) else { return false }
+            found.append(key)
+            return found.count < limit
+        }
+        return found
+    }
+
+    private static func entry(for key: [UInt8]) -> (QueueLayout, [UInt8])? {
+        guard let queue = QueueLayout(of: key), let job = queue.waitingJob(at: key) else { return nil }
+        return (queue, queue.root + job.id + [0] + key[queue.root.count...])
+    }
+}
+
+extension OrderedMap {
+    /// - Complexity: O(log n), and O(1) for each leaf in between.
+    func count(prefix: [UInt8]) -> Int { count(from: prefix, to: KeyOrder.end(of: prefix)) }
+
+    /// The first entry with a prefix, from `start` on.
+    func first(prefix: [UInt8], from start: [UInt8]? = nil) -> (key: [UInt8], value: Value)? {
+        var found: (key: [UInt8], value: Value)?
+        forEach(from: start ?? prefix) { key, value in
+            if KeyOrder.key(key, startsWith: prefix) { found = (key, value) }
+            return false
+        }
+        return found
+    }
+}

@@ -1,0 +1,314 @@
+import Bytes
+
+// The commands of job queues. Jobs are keys, and each running one has a lease, which alone says who holds it.
+extension StateMachine {
+    /// The reason of a job that was set aside for its deaths.
+    private static let deathReason = "its worker died or stalled"
+    private static let maximumBackoffMilliseconds: UInt64 = 3_600_000
+    /// Bounds what claims add to a full state: the running jobs of a queue, and the Unicode scalars of a reason.
+    private static let limitsWhenFull = (running: 1000, reason: 100)
+
+    func view(of queue: QueueLayout) -> QueueView {
+        QueueView(queue: queue, keys: keys.map, index: keys.waitingJobs, leases: leases.leases)
+    }
+
+    /// The leader's time at the last entry, in Unix microseconds.
+    var queueTime: UInt64 { min(lastTimestamp, QueueLayout.latestTime / 2000) * 1000 }
+
+    mutating func perform(_ command: QueueCommand) -> QueueOutcome {
+        let queue = command.queue
+        switch command.action {
+        case .add(let jobs): return .added(add(jobs, to: queue), revision: lastApplied)
+        case .claim(let claim, let outcomes): return .claimed(perform(claim, after: outcomes, in: queue))
+        case .retry(let id, let condition):
+            guard let job = view(of: queue).failed(id), condition.holds(for: job.revision),
+                view(of: queue).record(id) != nil
+            else { return .retried(false) }
+            var progress = JobProgress()
+            progress.retries = job.progress.retries + 1
+            write(job.key, nil)
+            enqueue(id, progress, due: nextPosition(in: queue), in: queue)
+            return .retried(true)
+        case .cancel(let id, let condition):
+            let holds = condition.holds(for: view(of: queue).current(id)?.revision)
+            return .cancelled(count: holds ? cancel([id], in: queue) : 0, hasMore: false)
+        case .cancelAll(let prefix):
+            let ids = jobIDs(withPrefix: prefix, in: queue)
+            return .cancelled(count: cancel(ids, in: queue), hasMore: ids.count == QueueCommand.maximumJobs)
+        }
+    }
+
+    // MARK: Producers and operators
+
+    private mutating func add(_ jobs: [NewJob], to queue: QueueLayout) -> [Bool] {
+        var due = nextPosition(in: queue)
+        return jobs.map { job in
+            if !job.replaces, let old = view(of: queue).current(job.id), !old.progress.isCancelled,
+                old.key != queue.failed(job.id), view(of: queue).record(job.id) != nil
+            {
+                return false
+            }
+            write(queue.failed(job.id), nil)
+            write(queue.record(job.id), job.record)
+            enqueue(job.id, JobProgress(), due: due, delayMilliseconds: job.delayMilliseconds, in: queue)
+            due += 1
+            return true
+        }
+    }
+
+    /// The due time of a job that is added now: the jobs of one millisecond keep their order by the microseconds.
+    private func nextPosition(in queue: QueueLayout) -> UInt64 {
+        var due = queueTime
+        let end = queue.waiting(isDelayed: false, QueueLayout.position(time: due + 100_000, id: []))
+        keys.map.forEachDescending(before: end) { key, _ in
+            if KeyOrder.key(key, startsWith: queue.waiting(isDelayed: false)), let last = queue.waitingJob(at: key) {
+                due = max(due, last.time + 1)
+            }
+            return false
+        }
+        return due
+    }
+
+    /// Includes the IDs of keys that have lost their record, since they too may be a user's data.
+    private func jobIDs(withPrefix prefix: [UInt8], in queue: QueueLayout) -> [[UInt8]] {
+        let limit = QueueCommand.maximumJobs
+        var ids: [[UInt8]] = []
+        for folder in [queue.record(), queue.failed()] {
+            let found = keys.map.keys(from: folder + prefix, count: limit).prefix { $0.starts(with: folder + prefix) }
+            ids += found.map { Array($0[folder.count...]) }
+        }
+        let waiting = keys.waitingJobs.keys(of: prefix, isPrefix: true, in: queue, limit: limit)
+        ids += waiting.compactMap { queue.waitingJob(at: $0)?.id }
+        return Array(ids.prefix(limit))
+    }
+
+    /// - Returns: the number of those that existed.
+    private mutating func cancel(_ ids: [[UInt8]], in queue: QueueLayout) -> UInt64 {
+        var count: UInt64 = 0
+        var running: [JobEntry] = []
+        for id in ids where write(queue.record(id), nil) {
+            count += 1
+            if let job = view(of: queue).running(id), !job.progress.isCancelled { running.append(job) }
+        }
+        for id in ids {
+            write(queue.failed(id), nil)
+            dequeue(id, in: queue)
+        }
+        // The leases of one entry share one countdown.
+        let milliseconds = running.compactMap { view(of: queue).lease(of: $0)?.milliseconds }.max() ?? 0
+        for job in running { awaitHandler(of: job, milliseconds: milliseconds, in: queue) }
+        return count
+    }
+
+    /// Fences a cancelled job, and keeps it listed under a lease that its worker does not know.
+    private mutating func awaitHandler(of job: JobEntry, milliseconds: UInt64, in queue: QueueLayout) {
+        guard endLease(of: job, in: queue), Key.isText(job.id) else {
+            write(job.key, nil)
+            return
+        }
+        var progress = job.progress
+        progress.isCancelled = true
+        progress.lease = grant(queue.cancelledLeases, for: job.id, to: queue.name, milliseconds: milliseconds)
+        write(job.key, progress.encoded)
+    }
+
+    // MARK: Workers
+
+    private mutating func perform(_ claim: JobClaim, after outcomes: [AttemptOutcome], in queue: QueueLayout)
+        -> ClaimOutcome
+    {
+        var result = ClaimOutcome(token: lastApplied)
+        result.effects = outcomes.map { record($0, by: claim, in: queue) }
+        for job in view(of: queue).orphans { bury(job, in: queue) }
+        for step in steps(of: claim, count: Int(claim.count), in: queue, at: queueTime) {
+            switch step {
+            case .drop(let job): write(job.key, nil)
+            case .setAside(let job):
+                setAside(job.id, job.progress.ended, reason: Self.deathReason, in: queue)
+                result.setAside.append(job.id)
+            case .take(let job, let isAlone):
+                start(job, isAlone: isAlone, for: claim, in: queue)
+                result.taken.append(job.id)
+            }
+        }
+        noteIsolation(of: claim.worker, in: queue)
+        return result
+    }
+
+    func steps(of claim: JobClaim, count: Int, in queue: QueueLayout, at now: UInt64) -> [QueueView.Step] {
+        let free = isFull ? Self.limitsWhenFull.running - keys.map.count(prefix: queue.running()) : count
+        return view(of: queue).steps(of: claim, count: min(count, free), at: now)
+    }
+
+    private var isFull: Bool { members.smallestStateLimit > 0 && contentBytes > members.smallestStateLimit }
+
+    private mutating func start(_ job: JobEntry, isAlone: Bool, for claim: JobClaim, in queue: QueueLayout) {
+        var progress = job.progress.ended
+        let folder = isAlone ? queue.aloneLeases : queue.leases(of: claim.worker, deaths: progress.deaths)
+        progress.lease = grant(folder, for: job.id, to: claim.worker, milliseconds: claim.leaseMilliseconds)
+        progress.token = lastApplied
+        progress.worker = String(decoding: claim.worker, as: UTF8.self)
+        progress.time = job.due
+        progress.started = queueTime
+        dequeue(job.id, in: queue)
+        write(queue.running(job.id), progress.encoded)
+    }
+
+    /// Marks the job that is to run alone, once its worker holds no other. Only then does its death count.
+    private mutating func noteIsolation(of worker: [UInt8], in queue: QueueLayout) {
+        guard let (_, lease) = leases.leases.first(prefix: queue.aloneLeases), lease.owner == worker,
+            leases.leases.first(prefix: queue.leases(of: worker)) == nil,
+            let job = view(of: queue).running(lease.value), !job.progress.isAlone, job.progress.token == lease.token
+        else { return }
+        var progress = job.progress
+        progress.isAlone = true
+        write(job.key, progress.encoded)
+    }
+
+    private mutating func record(_ outcome: AttemptOutcome, by claim: JobClaim, in queue: QueueLayout)
+        -> ClaimOutcome.Effect
+    {
+        guard let job = view(of: queue).running(outcome.id) else { return recordLate(outcome, in: queue) }
+        guard job.progress.token == outcome.token else { return .stale }
+        switch outcome.result {
+        case .stopping:
+            if job.progress.isCancelled { awaitHandler(of: job, milliseconds: claim.leaseMilliseconds, in: queue) }
+            return .stale
+        case .died: return bury(job, in: queue)
+        case .done, .error, .fatal, .release: break
+        }
+        guard let record = end(job, in: queue), view(of: queue).waiting(job.id) == nil else { return .stale }
+        var progress = job.progress.ended
+        // An outcome applies only to the record that was claimed.
+        guard outcome.result != .release, record.revision < outcome.token else {
+            let delay = outcome.delayMilliseconds ?? 0
+            enqueue(
+                job.id, progress, due: delay > 0 ? queueTime : job.progress.time, delayMilliseconds: delay, in: queue)
+            return outcome.result == .release ? .waiting : .stale
+        }
+        guard outcome.result != .done else {
+            write(queue.record(job.id), nil)
+            return .done
+        }
+        progress.failures += 1
+        progress.reason =
+            isFull ? String(outcome.reason.unicodeScalars.prefix(Self.limitsWhenFull.reason)) : outcome.reason
+        guard outcome.result == .error, progress.failures < claim.attempts else {
+            setAside(job.id, progress, reason: progress.reason, in: queue)
+            return .failed
+        }
+        let delay = outcome.delayMilliseconds ?? backoff(of: job, from: claim.backoffMilliseconds)
+        enqueue(job.id, progress, due: delay > 0 ? queueTime : job.progress.time, delayMilliseconds: delay, in: queue)
+        return .waiting
+    }
+
+    /// A success counts after the lease has expired, unless another attempt has begun or the job was replaced.
+    private mutating func recordLate(_ outcome: AttemptOutcome, in queue: QueueLayout) -> ClaimOutcome.Effect {
+        guard outcome.result == .done, view(of: queue).current(outcome.id)?.progress.token == outcome.token,
+            view(of: queue).record(outcome.id)?.revision ?? .max < outcome.token
+        else { return .stale }
+        return cancel([outcome.id], in: queue) > 0 ? .done : .stale
+    }
+
+    /// Doubles with each failure. Up to a quarter is added, so that jobs which failed together are retried apart.
+    private func backoff(of job: JobEntry, from first: UInt64) -> UInt64 {
+        let delay = min(min(first, Self.maximumBackoffMilliseconds) << min(job.progress.failures, 32), 1 << 40)
+        var hash = FNV1a()
+        hash.add(job.id)
+        let share = (hash.value &+ lastApplied &* 97) % 256
+        return min(delay + delay * share / 1024, Self.maximumBackoffMilliseconds)
+    }
+
+    // MARK: Deaths
+
+    /// Puts back the job of a lease that has just expired or was released.
+    mutating func recoverJob(ofLease name: [UInt8], _ lease: Lease) {
+        guard let queue = QueueLayout(of: name), KeyOrder.key(name, startsWith: queue.leases),
+            let job = view(of: queue).running(lease.value), job.progress.lease.utf8.elementsEqual(name)
+        else { return }
+        bury(job, in: queue)
+    }
+
+    /// Ends an attempt whose worker has died, and counts the death.
+    @discardableResult
+    private mutating func bury(_ job: JobEntry, in queue: QueueLayout) -> ClaimOutcome.Effect {
+        guard end(job, in: queue) != nil else { return .stale }
+        // A job that was to run alone has not started while its worker held others.
+        let hasRun = job.progress.isAlone || !job.progress.lease.utf8.starts(with: queue.aloneLeases)
+        let deaths = job.progress.deaths + (hasRun ? 1 : 0)
+        // A job that has replaced itself passes its deaths on, or a fatal one would never be found.
+        if let successor = view(of: queue).waiting(job.id) {
+            var progress = successor.progress
+            progress.deaths = deaths
+            progress.isAlone = job.progress.isAlone
+            write(successor.key, progress.encoded)
+            return .stale
+        }
+        var progress = job.progress.ended
+        progress.deaths = deaths
+        progress.isAlone = job.progress.isAlone
+        enqueue(job.id, progress, due: job.progress.time, in: queue)
+        return .waiting
+    }
+
+    // MARK: Keys and leases
+
+    /// Ends a running job's lease, and deletes its running key.
+    /// - Returns: its record; `nil` if the job was cancelled or deleted.
+    private mutating func end(_ job: JobEntry, in queue: QueueLayout) -> Versioned? {
+        write(job.key, nil)
+        endLease(of: job, in: queue)
+        return job.progress.isCancelled ? nil : view(of: queue).record(job.id)
+    }
+
+    /// - Returns: false if the lease was not held.
+    @discardableResult
+    private mutating func endLease(of job: JobEntry, in queue: QueueLayout) -> Bool {
+        guard let lease = view(of: queue).lease(of: job) else { return false }
+        // discarded: the lease is held, so it ends
+        _ = changeLeases(.release(lease.claim))
+        return true
+    }
+
+    /// Grants a lease whose name is new under `folder`, and returns that name.
+    private mutating func grant(_ folder: [UInt8], for id: [UInt8], to owner: [UInt8], milliseconds: UInt64) -> String {
+        var number = latestGrants?.names.count ?? 0
+        while true {
+            let name = folder + Array("\(lastApplied)-\(number)".utf8)
+            let command = LeaseCommand.grant(name: name, owner: owner, value: id, milliseconds: milliseconds)
+            if case .granted = changeLeases(command) { return String(decoding: name, as: UTF8.self) }
+            // A client has acquired that name.
+            number += 1
+        }
+    }
+
+    /// Gives a job one waiting key, in place of those that it has.
+    private mutating func enqueue(
+        _ id: [UInt8], _ progress: JobProgress, due: UInt64, delayMilliseconds delay: UInt64 = 0, in queue: QueueLayout
+    ) {
+        dequeue(id, in: queue)
+        let position = QueueLayout.position(time: due + delay * 1000, id: id)
+        write(queue.waiting(isDelayed: delay > 0, position), progress.encoded)
+    }
+
+    private mutating func dequeue(_ id: [UInt8], in queue: QueueLayout) {
+        for key in keys.waitingJobs.keys(of: id, in: queue) { write(key, nil) }
+    }
+
+    private mutating func setAside(_ id: [UInt8], _ progress: JobProgress, reason: String, in queue: QueueLayout) {
+        var progress = progress
+        progress.reason = reason
+        progress.time = queueTime
+        dequeue(id, in: queue)
+        write(queue.failed(id), progress.encoded)
+    }
+
+    /// Puts or deletes a key as a part of the present entry.
+    /// - Returns: true if the key existed.
+    @discardableResult
+    private mutating func write(_ key: [UInt8], _ value: [UInt8]?) -> Bool {
+        let position = history.position(at: lastApplied)
+        guard let value else { return keys.remove(key, at: position, history: &history) != nil }
+        return keys.put(key, value, at: position, history: &history) != nil
+    }
+}
