@@ -69,6 +69,9 @@ struct APIWorld {
                 payload: Command.payload(timestamp: time, commandBytes: command.encode()))
             entries.append(entry)
             guard let outcome = state.apply(entry) else { return .revision(0) }
+            if case .queue(.claimed(let claim)) = outcome, case .queue(let command) = operation {
+                return state.answer(.queue(.claimed(command.queue, claim)))
+            }
             guard case .lease(.grantedBefore(let token)) = outcome else { return .outcome(outcome) }
             return state.answer(.regrant(LeaseClaim(name: operation.grantedLease ?? [], token: token)))
         case .read(let query, _): return state.answer(query)

@@ -67,14 +67,6 @@ struct LogWriterTests {
         #expect(changes.isEmpty)
     }
 
-    @Test("The fields need disk format 8", arguments: [#"{"close":true}"#, #"{"writer":false}"#])
-    func format(body: String) throws {
-        let call = try Routes.of().call(
-            "POST /v1/sessions/r", ["Content-Type: application/json"], body: Array(body.utf8))
-        guard case .write(let operation, _) = call.question else { throw NoRequest(text: body) }
-        #expect(operation.requiredFormat == .v8)
-    }
-
     @Test("Reads report the store's revision, and a watch can name exactly one log")
     func watching() throws {
         try world.write(token)

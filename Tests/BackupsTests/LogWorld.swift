@@ -40,7 +40,7 @@ final class LogWorld: ShippedCluster, BackupRunner {
     convenience init() {
         self.init(Source(), Bucket(), shippers: 0)
         source.time = 1_000_000
-        source.apply(.upgrade(to: .v9))
+        source.apply(.upgrade(to: .newest))
     }
 
     var repository: Repository { Repository(MemoryStore(bucket)) }

@@ -66,11 +66,11 @@ import Testing
 
     @Test func aStateThatDiffersIsAnError() throws {
         var stripped = Replay(
-            from: world.source.state(at: writes[0].revision).inFormat8, within: MemoryBudget(bytes: .max))
+            from: world.source.state(at: writes[0].revision).inFormat9, within: MemoryBudget(bytes: .max))
         let reader = LogReader(of: world.source.instance, after: stripped.verified, live: world)
         let failure = #expect(throws: ReplayFailure.self) { try reader.state(at: .latest, from: &stripped, now: 0) }
         #expect(
-            failure?.description.contains("does not have the cluster's hash; the backup was saved in disk format 8")
+            failure?.description.contains("does not have the cluster's hash; the backup was saved in disk format 9")
                 == true)
     }
 

@@ -98,10 +98,8 @@ import Tiers
         let sorted = RequestOp.range(
             .with { ($0.keys, $0.sortOrder, $0.sortTarget, $0.limit) = (KeyRange([0], [0]), .descend, .mod, 100) })
         let write = RequestOp.together([.set("a")] + Array(repeating: sorted, count: 20))
-        #expect(throws: EtcdError.self) { try store.state.checkCostBeforeLogging(of: write) }
         #expect(store.write(write).error == nil)
         store.apply(.upgrade(to: .v7))
-        #expect(throws: Never.self) { try store.state.checkCostBeforeLogging(of: write) }
         let revision = store.state.etcdRevision
         #expect(store.write(write).error?.message.contains("cost limit of 250000") == true)
         #expect(store.state.etcdRevision == revision)

@@ -139,8 +139,8 @@ import Tiers
         let nested = (0..<17).map { outer in RequestOp.together((0..<64).map { .set("n\(outer)/\($0)") }) }
         let long = String(repeating: "x", count: 4096)
         for write in [.set(long), .together((0..<129).map { .set("k\($0)") }), RequestOp.together(nested)] {
-            #expect(old.state.needsUpgrade(for: write) && old.write(write).error != nil)
-            #expect(!store.state.needsUpgrade(for: write) && store.write(write).error == nil)
+            #expect(old.write(write).error != nil)
+            #expect(store.write(write).error == nil)
         }
         #expect(store.write(.set(long + "x")).error == .requestTooLarge)
         try store.reload()

@@ -43,21 +43,4 @@ import Testing
             #expect((before..<before + UInt64(Self.year)).contains(after))
         }
     }
-
-    /// Who runs an older version knows only such times, and must have the same state.
-    @Test func whileAMemberIsOlderTimesNeverFall() throws {
-        let simulation = try Self.cluster(nodes: 3)
-        let (leader, followers) = try simulation.roles()
-        try #require(simulation.nodes[followers[0]].replica)
-            .announce(clientAddress: nil, version: "0.1.0", maxValueSize: 1)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes[leader].replica?.stateMachine.memberAttributes.contains { $0.version == "0.1.0" }
-                    == true
-            }, "\(simulation.troubles)")
-        simulation.nodes[leader].clock.offsetMilliseconds += Self.year
-        let ahead = try Self.time(of: simulation, at: leader)
-        simulation.nodes[leader].clock.offsetMilliseconds -= Self.year
-        for node in [leader, followers[1]] { #expect(try Self.time(of: simulation, at: node) == ahead) }
-    }
 }

@@ -10,8 +10,14 @@ extension Simulation {
     static func formed(_ settings: SimulationSettings = SimulationSettings(), seed: UInt64 = 1) throws -> Simulation {
         let simulation = Simulation(settings, seed: seed)
         simulation.startAll()
-        try #require(simulation.run(withinMilliseconds: 5000) { simulation.hasConverged }, "\(simulation.troubles)")
+        let isFormed = { simulation.hasConverged && simulation.hasFormat(.newest) }
+        try #require(simulation.run(withinMilliseconds: 5000, until: isFormed), "\(simulation.troubles)")
         return simulation
+    }
+
+    /// True if the state of every running node has this format.
+    func hasFormat(_ format: DiskFormat) -> Bool {
+        nodes.compactMap(\.replica).allSatisfy { $0.stateMachine.diskFormat == format }
     }
 
     /// Forms the cluster while one member is down: it stops once the others have heard that it is empty.

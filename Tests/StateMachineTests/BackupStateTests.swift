@@ -64,7 +64,6 @@ import Testing
         var (encoder, scanner) = (SnapshotEncoder(log.machine), SnapshotScanner(decodedBytes: 0))
         while let frame = encoder.next() { try scanner.add(frame[...]) }
         #expect(try scanner.finish().backups.shipping?.latest.chain == 5)
-        #expect(log.machine.inFormat8.backups.shipping == nil)
     }
 
     @Test func holdsAreLimited() {

@@ -114,7 +114,6 @@ import Tiers
         #expect(summary?.changedAt == 8000)
         #expect(names(in: state) == [1, 4, 0x61, 2, 5])
         #expect(names(in: try state.restored()) == [1, 4, 0x61, 2, 5])
-        #expect(names(in: try state.inFormat8.restored()) == [2, 0x61, 4, 1, 5])
     }
 
     @Test mutating func aStateBeyondItsLimitRejectsTheWholeWrite() {

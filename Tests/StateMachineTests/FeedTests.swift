@@ -90,26 +90,4 @@ import Testing
         machine.state = try machine.state.restored()
         #expect(machine.feed() == feed)
     }
-
-    /// Members of an older release cannot read details, so a snapshot for them has none: then there is nothing to feed from.
-    @Test func withoutDetailsItBeginsLater() throws {
-        var machine = Machine()
-        let configuration = Configuration(
-            clusterID: ClusterID(high: 1, low: 1),
-            members: [
-                Member(number: 1, nodeID: "n1", address: "a:1", instance: InstanceID(high: 1, low: 1), isLearner: false)
-            ])
-        machine.state.apply(
-            LogEntry(term: 1, index: 1, kind: .configuration, payload: ConfigurationCodec.encode(configuration)))
-        machine.apply(
-            .announce(
-                MemberAttributes(
-                    instance: InstanceID(high: 1, low: 1), nodeID: "n1", clientAddress: nil, version: "0.2.0",
-                    maxStateSize: 1, maxValueSize: 1)))
-        machine.append("one")
-        #expect(machine.feed().count == 1)
-        machine.state = try machine.state.restored()
-        let page = machine.state.feed(of: Self.all, after: .endOf(revision: 0), limit: 9, maxBytes: .max)
-        #expect(page == .belowFloor(floor: 4))
-    }
 }

@@ -50,7 +50,6 @@ struct PurgeTests {
         for disk in disks + [disks[9]] { state.run(.purge(.noteRemoval(disk))) }
         let kept = try state.restored().removedDisks.outside(.none).map(\.identity)
         #expect(kept == disks.dropFirst().filter { $0 != disks[9] } + [disks[9]])
-        #expect(state.inFormat8.removedDisks.outside(.none).isEmpty)
     }
 
     @Test(

@@ -52,7 +52,6 @@ import Testing
         #expect(state.sessionLogs.hash == plain.state.sessionLogs.hash)
         #expect(state.contentBytes == plain.state.sessionLogs.bytes)
         #expect(try state.restored().contentBytes == state.contentBytes)
-        #expect(staged.requiredFormat == .v8 && Self.stage().requiredFormat == .v8)
     }
 
     @Test mutating func theHighestFirstIndexSurvivesASnapshot() throws {

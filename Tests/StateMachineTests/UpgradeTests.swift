@@ -50,27 +50,4 @@ import Testing
         while let bytes = encoder.next() { try decoder.add(bytes[...]) }
         #expect(try decoder.finish().0.diskFormat == .v6)
     }
-
-    /// A request has the fingerprint that the members can find.
-    @Test func aRequestOfAnEarlierReleaseIsRecognised() {
-        var log = Applied()
-        let old = IdempotencyKey(scope: [1], fingerprint: 3)
-        log.apply(.put(key: [0x6B], value: [], condition: .none), key: old)
-        let new = IdempotencyKey(scope: [1], fingerprint: 4, formerFingerprints: [.init(3, before: .withUpgrades)])
-        #expect(log.machine.asRecorded(new) == old)
-        let other = IdempotencyKey(scope: [2], fingerprint: 4, formerFingerprints: [.init(3, before: .withUpgrades)])
-        #expect(log.machine.asRecorded(other) == other)
-    }
-
-    /// Otherwise, copies of a request that arrive before and after the voter's announcement would count as different.
-    @Test(arguments: [.first] + DiskFormat.holdable, [Release.withTokens, .withUpgrades])
-    func anUnannouncedVoterCountsAsOldOnlyBeforeAnUpgrade(format: DiskFormat, end: Release) {
-        var log = Applied()
-        let instance = InstanceID(high: 1, low: 1)
-        let voter = Member(number: 1, nodeID: "n1", address: "a:1", instance: instance, isLearner: false)
-        log.apply(.configuration, ConfigurationCodec.encode(Configuration(clusterID: instance, members: [voter])))
-        if format != .v2 { log.apply(.upgrade(to: format)) }
-        let key = IdempotencyKey(scope: [1], fingerprint: 4, formerFingerprints: [.init(3, before: end)])
-        #expect(log.machine.asRecorded(key).fingerprint == (format == .v2 ? 3 : 4))
-    }
 }

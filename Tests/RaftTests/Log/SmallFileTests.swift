@@ -199,8 +199,8 @@ struct SmallFileTests {
     }
 
     @Test(
-        "A log whose times may fall is of format 4, one with tokens of format 5: older programs refuse them",
-        arguments: [(.fallingTimes, 4), (.tokens, 5)] as [(DiskFormat, Int)])
+        "The file has the number of its format, by which older binaries reject it",
+        arguments: [(.v4, 4), (.v5, 5), (.v10, 10)] as [(DiskFormat, Int)])
     func formatOfNewerLogs(contents: DiskFormat, version: Int) throws {
         let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster, diskFormat: contents)
         #expect(text(format.encode()).hasPrefix(#"{"format_version":\#(version),"#))

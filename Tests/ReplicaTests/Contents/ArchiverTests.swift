@@ -18,7 +18,9 @@ struct ArchiverTests {
         change(&settings)
         let simulation = Simulation(settings, seed: 1)
         for place in 0..<(settings.founders ?? settings.nodes) { simulation.start(place) }
-        try simulation.wait { simulation.hasConverged && simulation.leader?.replica?.mayLog(format: .v8) == true }
+        try simulation.wait {
+            simulation.hasConverged && simulation.leader?.replica?.stateMachine.diskFormat == .newest
+        }
         return simulation
     }
 

@@ -22,7 +22,7 @@ import Tiers
         let simulation = try Simulation.formed(settings)
         try #require(
             simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .newest) == true }
+                simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest }
             })
         let roles = try simulation.roles()
         (self.simulation, leader, follower, other) = (simulation, roles.leader, roles.followers[0], roles.followers[1])

@@ -62,7 +62,7 @@ import Tiers
         #expect(try simulation.get("key", at: 0) == "value")
     }
 
-    enum Obstacle: CaseIterable { case none, olderRelease, alias, inboundFirewall, replacement }
+    enum Obstacle: CaseIterable { case none, alias, inboundFirewall, replacement }
 
     @Test(.slow, arguments: Obstacle.allCases) func aRestoredMemberWaitsWhileItsClusterWorks(_ obstacle: Obstacle)
         throws
@@ -75,7 +75,6 @@ import Tiers
         simulation.run(forMilliseconds: 3_000)
         switch obstacle {
         case .none: break
-        case .olderRelease: for node in simulation.nodes.dropFirst() { node.version = "0.9.0" }
         case .alias: simulation.nodes[0].advertisedAddress = "alias:7000"
         case .inboundFirewall: simulation.network.losesRequest = { _, _, recipient in recipient == 0 }
         case .replacement: try simulation.change(.replace(nodeID: "n1", instance: .none), at: 1)

@@ -7,12 +7,11 @@ import Tiers
 /// The cases of a node's standing that ``AdminModelTests`` does not draw.
 @Suite struct StandingTests {
     /// Each node names the next. Those in the bit mask have run alone before.
-    private func ring(of count: Int, onceAlone: Int, older: Int? = nil) throws -> Simulation {
+    private func ring(of count: Int, onceAlone: Int) throws -> Simulation {
         let simulation = try Simulation.loneNodes(count)
         for node in simulation.nodes {
             simulation.kill(node.place)
             if onceAlone >> node.place & 1 == 0 { simulation.wipe(node.place) }
-            if node.place == older { node.version = "0.8.0" }
             let next = simulation.nodes[(node.place + 1) % count]
             node.joinSettings = JoinSettings(target: next.address, asLearner: false)
         }
@@ -25,10 +24,6 @@ import Tiers
             let simulation = try ring(of: count, onceAlone: mask)
             for place in 0..<count { try simulation.awaitMembers(simulation.nodes.map(\.nodeID), at: place) }
         }
-    }
-
-    @Test(.slow, arguments: [1, 2]) func aRingWithAnOlderReleaseFormsOne(older: Int) throws {
-        try ring(of: 3, onceAlone: 1, older: older).awaitMembers(["n1", "n2", "n3"], at: 0)
     }
 
     @Test(.slow) func aRingOfFreshNodesNamesTheRemedy() throws {

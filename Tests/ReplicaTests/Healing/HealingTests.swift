@@ -205,26 +205,6 @@ import Tiers
         #expect(simulation.committed == members && simulation.violation == nil)
     }
 
-    @Test(.slow) func aReplacementUnderAFormatHoldIsRecordedAfterIt() throws {
-        var settings = SimulationSettings()
-        settings.replica.healing.replacementMilliseconds = 10_000
-        let simulation = Simulation(settings, seed: 1)
-        let holder = 2
-        simulation.nodes[holder].maxFormat = .v8
-        simulation.startAll()
-        simulation.run(forMilliseconds: 5_000)
-        try simulation.change(.transfer(to: "n2"), at: 1)
-        simulation.emptyDisk(of: 0)
-        try simulation.wait { simulation.isVoter(0) }
-        #expect(try simulation.removedDisks(at: 1).isEmpty)
-        let status = try simulation.replica(holder).status(now: simulation.now)
-        let purge = try simulation.health(at: holder).purgeDocument(index: 1, status)
-        #expect(purge.object?["removed_disks"]?.array?.map { $0.object?["node_id"]?.string } == ["n1"])
-        simulation.nodes[holder].maxFormat = .newest
-        simulation.restart(holder)
-        try simulation.wait { (try? simulation.removedDisks(at: holder))?.count == 1 }
-    }
-
     /// rqlite 1293: each machine gets the address of the next one, and the last has lost its disk.
     @Test(.slow) func membersThatHaveExchangedAddressesMakeRoomForAnEmptyOne() throws {
         let simulation = try Self.cluster()
@@ -289,7 +269,7 @@ import Tiers
 
     @Test(.slow, arguments: [false, true]) func newNodesJoinTheirPeers(startsTogether: Bool) throws {
         var settings = SimulationSettings()
-        (settings.nodes, settings.founders, settings.publishesAttributes) = (5, 3, true)
+        (settings.nodes, settings.founders) = (5, 3)
         settings.replica.healing.joinsPeers = true
         let simulation = Simulation(settings, seed: 1)
         simulation.startAll()
@@ -320,21 +300,6 @@ import Tiers
         try simulation.change(.join(simulation.nodes[3], asLearner: true), at: 1)
         try simulation.wait { simulation.isReady(3) }
         #expect(try simulation.removedDisks(at: 3).isEmpty)
-    }
-
-    @Test(.slow) func anExpiredReplicaLearnsOfItWhileTheFormatIsHeld() throws {
-        var settings = SimulationSettings()
-        (settings.nodes, settings.founders, settings.publishesAttributes) = (2, 1, true)
-        settings.replica.healing.learnerExpiryMilliseconds = 10_000
-        let simulation = Simulation(settings, seed: 1)
-        for node in simulation.nodes { node.maxFormat = .v8 }
-        simulation.nodes[1].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: true)
-        for place in 0...1 { simulation.start(place) }
-        simulation.run(forMilliseconds: 5_000)
-        simulation.crash(1)
-        simulation.run(forMilliseconds: 80_000)
-        simulation.start(1)
-        try simulation.wait { simulation.reason(1).contains("was removed") }
     }
 
     /// vault 16919: it responds to nothing but the request for its report.

@@ -34,7 +34,7 @@ struct SlowCluster {
         wire(links)
         simulation.startAll()
         try wait(seconds: 20) { [simulation] in
-            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v9) == true }
+            simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest }
         }
         simulation.run(forMilliseconds: 3_000)
     }

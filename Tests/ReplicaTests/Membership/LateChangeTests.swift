@@ -52,15 +52,6 @@ import Tiers
         #expect(!isMemberLater())
     }
 
-    private func runLeader(withVersion version: String) throws {
-        simulation.kill(leader)
-        simulation.nodes[leader].version = version
-        simulation.start(leader)
-        simulation.run(forMilliseconds: 3_000)
-        try simulation.change(.transfer(to: simulation.nodes[leader].nodeID), at: entry)
-        simulation.run(forMilliseconds: 500)
-    }
-
     @Test(.slow, arguments: [0, 5_000] as [UInt64]) func aRequestThatHasWaitedThroughAStallIsRejected(delay: UInt64)
         throws
     {

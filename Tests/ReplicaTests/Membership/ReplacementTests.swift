@@ -13,13 +13,7 @@ import Tiers
         var settings = SimulationSettings()
         settings.nodes = nodes
         settings.replica.comparisonIntervalMilliseconds = 3_600_000
-        let simulation = try Simulation.formed(settings, seed: seed)
-        let isKnown = {
-            let replicas = simulation.nodes.compactMap(\.replica)
-            return replicas.allSatisfy { one in replicas.allSatisfy { one.runs(.withPositions, $0.identity.instance) } }
-        }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isKnown), "\(simulation.troubles)")
-        return simulation
+        return try Simulation.formed(settings, seed: seed)
     }
 
     private static func loseDisk(of node: SimulatedNode, in simulation: Simulation) {

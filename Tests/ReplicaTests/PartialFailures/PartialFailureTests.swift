@@ -77,19 +77,6 @@ import Tiers
         try cluster.require(cluster.verdicts.allSatisfy { $0.contains(name) }, "\(name) is not named")
     }
 
-    /// Members that hold an older format ping each other only while they have no leader.
-    @Test(.slow) func anOldFailureIsForgottenWithoutPings() throws {
-        let cluster = try WatchedCluster(nodes: 3, seed: 3) { for node in $0.nodes { node.maxFormat = .v8 } }
-        for place in 1...2 { cluster.simulation.kill(place) }
-        for place in 1...2 {
-            cluster.simulation.run(forMilliseconds: 5_000)
-            cluster.simulation.start(place)
-        }
-        cluster.simulation.run(forMilliseconds: 8_000)
-        let peers = try cluster.simulation.replica(0).status(now: cluster.simulation.now).peers
-        #expect(peers.map(\.linkFailure) == [nil, nil])
-    }
-
     /// The followers of the first leader may not even be able to announce their releases.
     @Test(.slow, arguments: 0..<3) func aFirewallFromTheStartDoesNotStopTheOthers(place: Int) throws {
         let cluster = try WatchedCluster(nodes: 3, seed: 9) { simulation in

@@ -17,7 +17,7 @@ import Tiers
         var settings = SimulationSettings()
         change(&settings)
         let simulation = try Simulation.formed(settings, seed: seed)
-        let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.isUpgraded == true } }
+        let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest } }
         try #require(simulation.run(withinMilliseconds: 5000, until: isUpgraded), "\(simulation.troubles)")
         return simulation
     }

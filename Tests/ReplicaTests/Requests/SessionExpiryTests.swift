@@ -11,7 +11,7 @@ import Tiers
 
     private func cluster(nodes: Int, ttl: UInt64) throws -> Simulation {
         var settings = SimulationSettings()
-        (settings.nodes, settings.publishesAttributes) = (nodes, true)
+        settings.nodes = nodes
         settings.replica.comparisonIntervalMilliseconds = 3_600_000
         let simulation = try Simulation.formed(settings)
         simulation.run(forMilliseconds: 3000)

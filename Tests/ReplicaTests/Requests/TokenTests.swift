@@ -12,23 +12,10 @@ import Tiers
         by: [])
 
     /// A cluster in which every node has heard of every release, and no release is older than 0.3, except perhaps that of one node.
-    private static func cluster(nodes: Int, old: Int? = nil) throws -> Simulation {
+    private static func cluster(nodes: Int) throws -> Simulation {
         var settings = SimulationSettings()
         settings.nodes = nodes
-        let simulation = try Simulation.formed(settings)
-        for node in simulation.nodes {
-            let version = node.place == old ? "0.2.0" : "0.3.0"
-            try #require(node.replica).announce(clientAddress: nil, version: version, maxValueSize: 1)
-        }
-        let isKnown = {
-            simulation.nodes.allSatisfy { node in
-                let versions = node.replica?.stateMachine.memberAttributes.map(\.version) ?? []
-                return versions.count == nodes && versions.count { $0 == "0.2.0" } == (old == nil ? 0 : 1)
-                    && versions.allSatisfy { $0.hasPrefix("0.") }
-            }
-        }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isKnown), "\(simulation.troubles)")
-        return simulation
+        return try Simulation.formed(settings)
     }
 
     @Test func aJoiningNodeAdmitsNobodyBeforeItKnowsTheTokens() throws {
@@ -41,10 +28,9 @@ import Tiers
     }
 
     @Test(arguments: [1, 3])
-    func tokensAreTakenEverywhereOnceAllMembersKnowThem(nodes: Int) throws {
+    func tokensAreTakenEverywhere(nodes: Int) throws {
         let simulation = try Self.cluster(nodes: nodes)
         for node in 0..<nodes {
-            #expect(try simulation.replica(node).isUpgraded)
             guard case .outcome(.token(let outcome)) = try simulation.ask(.write(.token(Self.token)), at: node) else {
                 throw Violation("not created: \(simulation.troubles)")
             }
@@ -61,8 +47,7 @@ import Tiers
     /// A node that was cut off a moment ago must not go on for long as if nobody had made a token.
     @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func nobodyJudgesByOldTokensOnceAChangeIsAcknowledged(seed: UInt64) throws {
-        var settings = SimulationSettings()
-        let simulation = try Simulation.formed(settings, seed: seed)
+        let simulation = try Simulation.formed(seed: seed)
         simulation.run(forMilliseconds: 2000)
         let followers = try simulation.roles().followers
         for node in simulation.nodes { _ = try simulation.get("key", at: node.place) }
@@ -77,31 +62,5 @@ import Tiers
             #expect(isSafe, "\(node.nodeID) judges by old tokens; \(simulation.troubles)")
             #expect(isCut && node.place == followers[0] || replica.stateMachine.isClosed)
         }
-    }
-
-    @Test func whileAMemberIsOlderTheyAreRefusedByItsName() throws {
-        let simulation = try Self.cluster(nodes: 3, old: 2)
-        for node in 0..<2 {
-            #expect(try !simulation.replica(node).isUpgraded)
-            guard case .failed(.unavailable(let reason)) = try simulation.ask(.write(.token(Self.token)), at: node)
-            else {
-                throw Violation("not refused: \(simulation.troubles)")
-            }
-            #expect(reason.contains("upgrade n3 (0.2.0)") && !reason.contains("n1"), "\(reason)")
-        }
-        try simulation.put("other", "writes go on", at: 1)
-        #expect(simulation.nodes.allSatisfy { $0.replica?.stateMachine.isClosed == false })
-    }
-
-    @Test func aLeaderRefusesWhatAFollowerTakesThatHasNotHeardOfTheOlderMember() throws {
-        let simulation = try Self.cluster(nodes: 3)
-        let (leader, followers) = try simulation.roles()
-        try simulation.replica(followers[1]).announce(clientAddress: nil, version: "0.2.0", maxValueSize: 1)
-        let hasHeard = { simulation.nodes[leader].replica?.isUpgraded == false }
-        try #require(simulation.run(withinMilliseconds: 5000, until: hasHeard), "\(simulation.troubles)")
-        try #require(try simulation.replica(followers[0]).isUpgraded, "the follower was as fast")
-        let answer = try simulation.ask(.write(.token(Self.token)), at: followers[0])
-        #expect(answer.isUnavailable, "\(answer)")
-        #expect(simulation.nodes.allSatisfy { $0.replica?.stateMachine.isClosed == false })
     }
 }

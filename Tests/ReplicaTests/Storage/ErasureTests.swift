@@ -21,7 +21,7 @@ struct ErasureTests {
         for place in founders { simulation.start(place) }
         try simulation.wait {
             simulation.hasConverged
-                && founders.allSatisfy { simulation.nodes[$0].replica?.mayLog(format: .v8) == true }
+                && founders.allSatisfy { simulation.nodes[$0].replica?.stateMachine.diskFormat == .newest }
         }
         return simulation
     }

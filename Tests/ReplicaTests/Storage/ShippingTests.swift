@@ -19,7 +19,7 @@ struct ShippingTests {
         settings.replica.contents.sweepMilliseconds = 200
         settings.replica.contents.urgentSweepMilliseconds = 200
         let simulation = try Simulation.formed(settings)
-        try simulation.wait { simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v9) == true } }
+        try simulation.wait { simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest } }
         self.simulation = simulation
     }
 

@@ -90,6 +90,8 @@ public struct Trial {
         let locks = LockLoad(simulation)
         let conversations: ConversationLoad = ConversationLoad(simulation)
         let replies = ReplyLoad(simulation)
+        let queues = QueueLoad(simulation)
+        let expiring = ExpiringKeyLoad(simulation)
         let purges = PurgeLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
@@ -98,6 +100,8 @@ public struct Trial {
         leases.start()
         conversations.start()
         replies.start()
+        queues.start()
+        expiring.start()
         // Without syncs its check would end the run before those of the log could.
         if !settings.ignoresSync {
             contents.start()
@@ -113,6 +117,8 @@ public struct Trial {
         leases.stop()
         conversations.stop()
         replies.stop()
+        queues.stop()
+        expiring.stop()
         purges.stop()
         contents.stop()
         etcd.stop()
@@ -130,6 +136,8 @@ public struct Trial {
         try load.checkHistory()
         try leases.check()
         try etcd.check()
+        try queues.check()
+        try expiring.awaitExpiry()
         try purges.check()
         try simulation.awaitRest()
         withExtendedLifetime((contents, locks, conversations, leases, etcd, operators)) {}

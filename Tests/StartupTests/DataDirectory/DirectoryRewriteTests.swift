@@ -32,7 +32,7 @@ import Testing
         let image = FileDirectoryImage(directory: directory)
         let format = try FormatFile.decode(folder.contents("cluster-n1/FORMAT"))
         #expect(format.instance == identity.instance && format.clusterID == configuration.clusterID)
-        #expect(format.diskFormat == .previous)
+        #expect(format.diskFormat == .oldestWritable)
         let start = try ReplicaStart.recover(
             identity: identity,
             formation: Formation(identity: identity, address: "h:1", isAddressExplicit: true, peers: []),
@@ -44,7 +44,7 @@ import Testing
         #expect(try folder.mode("cluster-n1") == 0o700)
     }
 
-    @Test(arguments: [DiskFormat.v7, .v8])
+    @Test(arguments: [DiskFormat.v9, .v10])
     func theDirectoryHasTheFormatOfItsState(format: DiskFormat) throws {
         let identity = Identity(nodeID: "n1", instance: .random())
         let configuration = Configuration(

@@ -82,6 +82,9 @@ public enum Counter: String, CaseIterable, Sendable {
     case writerLost = "readers that saw a lost writer"
     case logReset = "readers whose log was reset"
     case purgeCompleted = "purges completed by a member"
+    case jobDone = "jobs done"
+    case jobRecovered = "jobs taken after a death"
+    case keyRenewed = "TTLs of keys renewed"
     case leaseGranted = "leases granted"
     case leaseLost = "owners that had lost their lease"
 }

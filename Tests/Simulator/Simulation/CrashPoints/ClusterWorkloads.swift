@@ -120,7 +120,7 @@ extension Workload {
         let (simulation, node) = (recorder.simulation, recorder.simulation.nodes[2])
         try recorder.start([0, 1, 2])
         try recorder.run("the cluster") {
-            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .v6) == true }
+            simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest }
         }
         try recorder.store([10], at: 2)
         try recorder.store([20, 600, 100], at: 0)

@@ -63,7 +63,7 @@ public struct DirectoryStart {
                 }
                 throw Refusal(message: error.description, corruption: corruption)
             }
-            guard let reset = try format.discardingLog(in: disk, instance: newcomer.instance, initial: .newest) else {
+            guard let reset = try format.discardingLog(in: disk, instance: newcomer.instance) else {
                 return format
             }
             try perform(reset.operations, on: &disk)

@@ -1,0 +1,92 @@
+import Bytes
+import Raft
+import Replica
+import Simulation
+import StateMachine
+import Testing
+import Tiers
+
+/// The TTL of a key while leaders change.
+@Suite struct KeyTTLTests {
+    private static let key = Array("code".utf8)
+
+    private func put(seconds: UInt64, in simulation: Simulation) throws -> LeaseClaim {
+        let put = Operation.put(key: Self.key, value: [], condition: .none)
+        let answer = try simulation.ask(.write(.expiring(.after(milliseconds: seconds * 1000), put)), at: 0)
+        guard case .outcome(.put(let revision, _)) = answer else { throw Violation("\(answer)") }
+        return LeaseClaim(name: Lease.name(ofKey: Self.key), token: revision)
+    }
+
+    private func isThere(in simulation: Simulation) -> Bool {
+        simulation.nodes.allSatisfy { $0.replica.map { $0.stateMachine.get(Self.key) != nil } ?? true }
+    }
+
+    /// Replaces the leader, by a transfer or by a restart, and lets the next one lead for a while.
+    private func changeLeader(in simulation: Simulation, _ random: inout SeededRandom, for milliseconds: UInt64) throws
+    {
+        try simulation.wait { simulation.leader != nil && simulation.hasConverged }
+        let (leader, followers) = try simulation.roles()
+        if random.chance(50) {
+            simulation.restart(leader)
+        } else {
+            try simulation.change(.transfer(to: simulation.nodes[random.pick(followers)].nodeID), at: leader)
+        }
+        simulation.run(withinMilliseconds: milliseconds) { !isThere(in: simulation) }
+    }
+
+    @Test(.slow, arguments: 1...8 as ClosedRange<UInt64>)
+    func aKeyExpiresAlthoughNoLeaderLastsItsTTL(seed: UInt64) throws {
+        let simulation = try Simulation.formed(seed: seed)
+        var random = SeededRandom(seed: seed)
+        simulation.run(forMilliseconds: random.pick([0, 20_000]))
+        var start = simulation.now
+        let lease = try put(seconds: 12, in: simulation)
+        for _ in 0..<2 { try changeLeader(in: simulation, &random, for: 3000) }
+        if seed.isMultiple(of: 2) {
+            start = simulation.now
+            guard case .renewed([12_000]) = try simulation.ask(.read(.renew([lease]), .linearizable), at: 1) else {
+                throw Violation("not renewed: \(simulation.troubles)")
+            }
+        }
+        for _ in 0..<12 where isThere(in: simulation) { try changeLeader(in: simulation, &random, for: 4000) }
+        #expect(!isThere(in: simulation), "\(simulation.troubles)")
+        #expect((12_000..<24_000).contains(simulation.now.milliseconds(since: start)), "\(simulation.troubles)")
+    }
+
+    @Test(.slow) func aNamedLeaseRestartsWithEachLeader() throws {
+        let simulation = try Simulation.formed()
+        var random = SeededRandom(seed: 1)
+        _ = try put(seconds: 3600, in: simulation)
+        _ = try simulation.ask(
+            .write(.lease(.grant(name: [0x6C], owner: [0x6F], value: [], milliseconds: 6000))), at: 0)
+        for _ in 0..<6 { try changeLeader(in: simulation, &random, for: 3000) }
+        #expect(try simulation.replica(0).stateMachine.lease([0x6C]) != nil)
+    }
+
+    @Test(.slow) func everyTTLRestartsAtTheUpgrade() throws {
+        let simulation = Simulation(SimulationSettings(), seed: 1)
+        for node in simulation.nodes { node.maxFormat = .v9 }
+        simulation.startAll()
+        try simulation.wait { simulation.hasConverged && simulation.hasFormat(.v9) }
+        let lease = try put(seconds: 10, in: simulation)
+        simulation.run(forMilliseconds: 8000)
+        // The log does not have this renewal.
+        _ = try simulation.ask(.read(.renew([lease]), .linearizable), at: 0)
+        for node in simulation.nodes {
+            node.maxFormat = .newest
+            simulation.restart(node.place)
+        }
+        simulation.run(forMilliseconds: 9900)
+        #expect(simulation.hasFormat(.newest) && isThere(in: simulation))
+        #expect(simulation.run(withinMilliseconds: 5000) { !isThere(in: simulation) })
+    }
+
+    @Test(.slow) func theLogRestsOnceNoKeyHasATTL() throws {
+        let simulation = try Simulation.formed()
+        _ = try put(seconds: 1, in: simulation)
+        simulation.run(forMilliseconds: 4000)
+        let last = try simulation.replica(0).raft.log.lastIndex
+        simulation.run(forMilliseconds: 10_000)
+        #expect(try simulation.replica(0).raft.log.lastIndex == last)
+    }
+}

@@ -1,0 +1,79 @@
+import Bytes
+import Raft
+import Replica
+import StateMachine
+
+/// Clients that write a key with a TTL, and then read or renew it until it is gone.
+///
+/// The checks, by a clock that runs right: no key expires before its TTL, whatever the leaders have logged of it, and
+/// all expire in the end.
+final class ExpiringKeyLoad {
+    /// Clocks that run fast by a tenth are covered by the half second that a leader adds to such times.
+    private static let times: ClosedRange<UInt64> = 2000...4000
+
+    private unowned let simulation: Simulation
+    private var random: SeededRandom
+    private var isRunning = false
+    private var count = 0
+
+    init(_ simulation: Simulation) {
+        self.simulation = simulation
+        random = SeededRandom(seed: simulation.random.next())
+    }
+
+    func start() {
+        isRunning = true
+        for _ in 0..<2 { later { $0.put() } }
+    }
+
+    func stop() { isRunning = false }
+
+    func awaitExpiry() throws(Violation) {
+        let isOver = { [simulation] in simulation.leader?.replica?.stateMachine.hasKeyLeases == false }
+        guard simulation.run(withinMilliseconds: 30_000, until: isOver) else {
+            throw simulation.violation ?? Violation("a key has outlived its TTL")
+        }
+    }
+
+    private func put() {
+        count += 1
+        let key = Array("expiring \(count)".utf8)
+        let milliseconds = UInt64.random(in: Self.times, using: &random)
+        let end = simulation.now.advanced(byMilliseconds: milliseconds)
+        let put = Operation.put(key: key, value: [], condition: .none)
+        ask(.write(.expiring(.after(milliseconds: milliseconds), put))) { [unowned self] answer in
+            guard case .outcome(.put(let revision, _)) = answer else { return later { $0.put() } }
+            follow(key, LeaseClaim(name: Lease.name(ofKey: key), token: revision), milliseconds, until: end)
+        }
+    }
+
+    private func follow(_ key: [UInt8], _ lease: LeaseClaim, _ milliseconds: UInt64, until end: Instant) {
+        later { load in
+            let renewedEnd = load.simulation.now.advanced(byMilliseconds: milliseconds)
+            let query: Query = load.random.chance(15) ? .renew([lease]) : .get(key: key)
+            load.ask(.read(query, .linearizable)) { [unowned load] answer in
+                switch answer {
+                case .value(nil), .renewed([nil]):
+                    if load.simulation.now < end {
+                        load.simulation.fail(Violation("\(String(decoding: key, as: UTF8.self)) has expired early"))
+                    }
+                    load.later { $0.put() }
+                case .renewed:
+                    load.simulation.counters.add(.keyRenewed)
+                    load.follow(key, lease, milliseconds, until: renewedEnd)
+                default: load.follow(key, lease, milliseconds, until: end)
+                }
+            }
+        }
+    }
+
+    private func ask(_ body: ClientRequest.Body, then receive: @escaping (Answer?) -> Void) {
+        simulation.ask(body, at: Int.random(in: 0..<simulation.nodes.count, using: &random), then: receive)
+    }
+
+    private func later(_ step: @escaping (ExpiringKeyLoad) -> Void) {
+        simulation.after(milliseconds: UInt64.random(in: 100...900, using: &random)) { [weak self] _ in
+            if let self, isRunning { step(self) }
+        }
+    }
+}
