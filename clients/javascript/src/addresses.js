@@ -7,6 +7,8 @@ import { describe } from "./responses.js";
 
 /** These say nothing about the address: the server or a gateway wants credentials, or is unavailable. */
 const INCONCLUSIVE = [401, 403, 407, 408, 421, 429, 500, 502, 503, 504];
+/** Under a wrong base, this path is a valid key or an unknown route. */
+const POST_ONLY = "/v1/txn";
 /** Routes of raftd that people copy along with its address. */
 const ROUTE = /\/(v1|v3|v3beta|mcp|sse|message|ui|raft|metrics|livez|readyz|health|version|openapi\.json)(\/|$)/;
 
@@ -26,10 +28,20 @@ export class Misdirected extends Error {
  * @returns {Promise<Answer | undefined>} Undefined if it is one, or the response that leaves it undecided.
  */
 export async function verify(base, get) {
-  const answer = await evidenceAgainst(base, get);
-  if (!answer || INCONCLUSIVE.includes(answer.status)) return answer;
+  const answer = await get(base + POST_ONLY);
+  if (answer.isFromNode && answer.status === 405) {
+    // Every path of etcd's gateway allows only POST.
+    const root = base.replace(/(?<!\/)\/v3(beta)?(\/.*)?$/, "");
+    if (root === base || !(await get(root + POST_ONLY)).isFromNode) return undefined;
+    throw new Misdirected(`${base} includes a path of the API. Use ${root}.`);
+  }
+  if (INCONCLUSIVE.includes(answer.status)) return answer;
+  if (answer.status === 405 && answer.code) {
+    const advice = "If the node is older than this client, upgrade the servers first. Otherwise let the proxy pass it.";
+    throw new Misdirected(`${base} did not send the header Raftd-Version. ${advice}`);
+  }
   // The token goes to other paths only on a server that responds like raftd.
-  const advice = answer.code && await correction(base, get).catch(() => undefined);
+  const advice = answer.code && await correction(base, answer, get).catch(() => undefined);
   throw new Misdirected(
     advice ||
       `${base} is not the client port of a raftd node (${describe(answer)}). ` +
@@ -38,30 +50,20 @@ export async function verify(base, get) {
 }
 
 /**
- * Undefined for a client port, else what the server responded.
- * @param {string} base @param {Get} get
- */
-async function evidenceAgainst(base, get) {
-  // Every release rejects the empty key. Under any other base, this path is a valid key or an unknown route.
-  const answer = await get(`${base}/v1/kv/`);
-  if (answer.status === 400 && answer.code === "invalid_key") return undefined;
-  // Some gateways remove the trailing slash. A stored copy of this document would have an ETag of digits.
-  const { document, headers } = await get(`${base}/openapi.json`);
-  return document?.info?.title === "raftd" && !/^"\d+"$/.test(headers.get("ETag") ?? "") ? undefined : answer;
-}
-
-/**
  * Advice for an address of raftd that has a wrong path or port.
- * @param {string} base @param {Get} get
+ * @param {string} base @param {Answer} answer Its response. @param {Get} get
  */
-async function correction(base, get) {
+async function correction(base, answer, get) {
   const { origin, pathname } = new URL(base);
   const root = origin + pathname.slice(0, Math.max(0, pathname.search(ROUTE)));
-  if (root !== base && !await evidenceAgainst(root, get)) return `${base} includes a path of the API. Use ${root}.`;
+  if (root !== base && (await get(root + POST_ONLY)).status === 405) {
+    return `${base} includes a path of the API. Use ${root}.`;
+  }
+  if (answer.document.port !== "cluster") return undefined;
   const { document } = await get(`${root}/raft/status`);
   const address = document?.client_addrs?.[document.node_id];
   if (typeof address !== "string") {
-    return document?.node_id && `${root} is the cluster port of a raftd node. Use the address of a node's --http-port.`;
+    return `${root} is the cluster port of a raftd node. Use the address of a node's --http-port.`;
   }
   const url = address.includes("://") ? address : `http://${address}`;
   return `${root} is the cluster port of a raftd node. Use its client port, ${url}.`;

@@ -2,7 +2,10 @@
 
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
-  /** @param {string} message @param {{ outcomeUnknown?: boolean, code?: string, cause?: unknown }} [details] */
+  /**
+   * @param {string} message
+   * @param {{ outcomeUnknown?: boolean, code?: string, limit?: number, resource?: string, cause?: unknown }} [details]
+   */
   constructor(message, details = {}) {
     super(message, details);
     this.name = new.target.name;
@@ -10,6 +13,10 @@ export class RaftdError extends Error {
     this.outcomeUnknown = details.outcomeUnknown ?? false;
     /** The server's error code, such as `no_space`. */
     this.code = details.code;
+    /** The limit in bytes that the request exceeds, if the server has named one. */
+    this.limit = details.limit;
+    /** The kind of rule that the token lacks: `kv`, `sessions`, `heaps` or `leases`. */
+    this.resource = details.resource;
   }
 }
 

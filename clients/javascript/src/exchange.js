@@ -4,7 +4,7 @@ import { Misdirected, verify } from "./addresses.js";
 import { blockingFetch } from "./blocking-http.js";
 import { trackStream, unblocked } from "./browser-streams.js";
 import { ALL_ADDRESSES, mustAvoidProxy, nodeFetch, prefersNodeHttp } from "./node-http.js";
-import { describe, originOf } from "./responses.js";
+import { describe, isErrorPage, isExpected } from "./responses.js";
 import { hasNodeModules } from "./runtime.js";
 import { tokenOf } from "./settings.js";
 import { NoAnswer, Watchdog } from "./time.js";
@@ -31,7 +31,10 @@ export function isRetried(answer) {
  * @param {Answer} answer
  */
 function isRejection(answer) {
-  return answer.status >= 400 && Boolean(answer.code) && (!isRetried(answer) || NOTHING_DONE.includes(answer.status));
+  if (answer.status < 400 || !answer.code) return false;
+  return isRetried(answer)
+    ? answer.isFromNode && NOTHING_DONE.includes(answer.status)
+    : answer.isFromNode || answer.status < 500;
 }
 
 export class Exchange {
@@ -112,21 +115,17 @@ export class Exchange {
   }
 
   /**
-   * Passes on a response if it is raftd's own. Throws Misdirected otherwise.
+   * Passes on raftd's own response, or the error page of a proxy in front of it. Throws Misdirected otherwise.
    * @param {Request} request @param {Answer} answer @param {number} seconds
    */
   async #authenticate(request, answer, seconds) {
-    const origin = isRetried(answer) ? "genuine" : originOf(request, answer);
-    if (origin === "genuine") return answer;
-    if (origin === "foreign") this.#node.isVerified = false;
+    if (isRetried(answer) || isExpected(request, answer)) return answer;
+    // This closes a stream.
+    this.#watchdog.abort();
+    if (!isErrorPage(answer)) this.#node.isVerified = false;
     const undecided = await this.#verify(seconds);
-    if (undecided) {
-      // This closes a stream.
-      this.#watchdog.abort();
-      return undecided;
-    }
-    if (origin === "plausible") return answer;
-    const advice = "Check for a proxy that rewrites paths or responses, and that the server has this feature.";
+    if (undecided || isErrorPage(answer)) return undecided ?? answer;
+    const advice = "Check for a proxy that rewrites paths or responses.";
     const what = `${this.#node.url} is a raftd node, but the request got an unexpected response (${describe(answer)}).`;
     throw new Misdirected(`${what} ${advice}`, { reachesRaftd: true });
   }

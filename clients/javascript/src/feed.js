@@ -1,6 +1,5 @@
 // Changes as they happen: the server-sent events of `/v1/watch`.
 
-import { expand, resumption } from "./batches.js";
 import { entryOf } from "./entries.js";
 import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
@@ -61,10 +60,6 @@ export class Feed {
   #transport;
   #request;
   #lastId;
-  #resumption;
-  #expands;
-  /** @type {Change[]} Received, and not yet delivered. */
-  #queue = [];
   #signal;
   #isClosed = false;
   /** Aborts on `close`, and with the caller's signal. */
@@ -75,12 +70,10 @@ export class Feed {
    * @param {FeedOptions & { expand?: boolean }} options
    */
   constructor(transport, prefixes, { fromRevision, after, expand = true, signal }) {
-    const query = { ...prefixes, from_revision: fromRevision };
+    const query = { ...prefixes, from_revision: fromRevision, expand };
     this.#request = { ...WATCH, query };
     this.#transport = transport;
-    this.#resumption = resumption(after);
-    this.#lastId = this.#resumption.lastId;
-    this.#expands = expand;
+    this.#lastId = after;
     this.#signal = signal;
   }
 
@@ -100,7 +93,6 @@ export class Feed {
 
   /** @returns {AsyncGenerator<T, void>} */
   async *[Symbol.asyncIterator]() {
-    yield* this.#drain();
     for await (const { event: type, id, data } of this.#events()) {
       const read = READERS[type];
       if (!read) continue;
@@ -109,37 +101,7 @@ export class Feed {
       const hasEntries = change.type === "session_append" || change.type === "session_extend";
       // The logs in which a job notes its progress.
       if (hasEntries && /\/@raftd\/replies\/@(progress|calls)$/.test(change.session)) continue;
-      if (change.type !== "session_extend") {
-        yield /** @type {T} */ (change);
-        continue;
-      }
-      const { batchId, firstIndex = 0 } = this.#resumption;
-      if (id === batchId) change.firstIndex = Math.max(change.firstIndex, firstIndex);
-      this.#queue.push(change);
-      yield* this.#drain();
-    }
-  }
-
-  /** A batch stays queued until its page is read, so a failure or a `break` loses nothing. */
-  async *#drain() {
-    const stopForwarding = forwardAbort(this.#signal, this.#stop);
-    const { signal } = this.#stop;
-    try {
-      while (this.#queue.length > 0 && !signal.aborted) {
-        const [next] = this.#queue;
-        if (next.type === "session_extend" && this.#expands) {
-          const history = new Feed(this.#transport, { session: next.session }, {
-            after: next.id,
-            expand: false,
-            signal,
-          });
-          this.#queue = await expand(this.#transport, next, history, signal);
-        } else yield /** @type {T} */ (this.#queue.shift());
-      }
-    } catch (error) {
-      if (!this.#isClosed) throw error;
-    } finally {
-      stopForwarding();
+      yield /** @type {T} */ (change);
     }
   }
 

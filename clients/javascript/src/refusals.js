@@ -15,7 +15,7 @@ const KINDS = {
  * @param {boolean} outcomeUnknown Whether the write may have been applied: by an earlier attempt, or behind a proxy.
  */
 export function refusal(subject, { status, failure }, outcomeUnknown) {
-  const { error, owner, revision } = failure;
+  const { error, owner, revision, limit, resource } = failure;
   const code = typeof failure.code === "string" ? failure.code : undefined;
   const what = `${subject}: ${error}.`;
   if (code === "lease_held") return Object.assign(new errors.LeaseHeld(`${what} Wait for it.`, { code }), { owner });
@@ -46,7 +46,7 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   const [Kind, advice] = KINDS[status] ??
     [errors.InvalidRequest, "Correct the request: a retry would be rejected too."];
   const doubt = outcomeUnknown ? " The write may have been applied." : "";
-  return new Kind(`${what} ${advice}${doubt}`, { code, outcomeUnknown });
+  return new Kind(`${what} ${advice}${doubt}`, { code, limit, resource, outcomeUnknown });
 }
 
 /**

@@ -7,7 +7,6 @@ import { isTooLarge } from "./staging.js";
 
 /** A piece up to this size is assumed to fit one write. */
 const UNCHECKED_BYTES = 32 << 10;
-export const IMPOSSIBLE_REVISION = 2n ** 62n;
 const utf8 = new TextEncoder();
 
 export class Pieces {
@@ -42,14 +41,14 @@ export class Pieces {
   }
 
   /**
-   * Throws InvalidRequest above --max-append-size, which nodes check before the condition. Changes nothing.
+   * Throws InvalidRequest above --max-append-size.
    * @param {EncodedEntry} entry
    */
   async #checkSize(entry) {
     const bytes = utf8.encode(entry.text).length;
     if (bytes <= this.#checkedBytes) return;
     try {
-      await this.#log._writeEncoded([entry], { ifRevision: IMPOSSIBLE_REVISION, signal: this.writer.signal });
+      await this.#log._dryRun([entry], { signal: this.writer.signal });
     } catch (error) {
       if (isTooLarge(error)) throw error;
     }

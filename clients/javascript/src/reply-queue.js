@@ -3,8 +3,9 @@
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { Conflict, Forbidden, InvalidRequest, RaftdError, ReplyError } from "./errors.js";
 import { Failure } from "./reply-failure.js";
-import { pointerLogOf, QUEUED_TTL, ReplyLog } from "./reply-log.js";
+import { pointerLogOf, ReplyLog } from "./reply-log.js";
 import { closeReason, endedError, outcomeOf } from "./reply-outcomes.js";
+import { QUEUED_TTL, Start } from "./reply-start.js";
 import { Replies } from "./reply.js";
 import { Session } from "./session.js";
 
@@ -116,7 +117,7 @@ export class QueuedReply {
     for (const name of ["leases", "rejected", "starts"]) delete state[name];
     const question = { truncate: this.#failure.partialIndex(chat) };
     const ttl = Math.max(state.log_ttl, QUEUED_TTL);
-    await reply.start(question, { ...state, job: this.#job, retrying: true }, ttl, revision);
+    await new Start(reply).run(question, { ...state, job: this.#job, retrying: true }, ttl, revision);
   }
 }
 

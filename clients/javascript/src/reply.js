@@ -10,6 +10,7 @@ import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
 import { pointerOf, publicReason, ReplyLog } from "./reply-log.js";
 import { closeReason, endedError, isRetrying, MESSAGE_ID, textOf } from "./reply-outcomes.js";
 import { Pieces } from "./reply-pieces.js";
+import { Start } from "./reply-start.js";
 import { awaitTurn } from "./reply-turn.js";
 import { forwardAbort } from "./time.js";
 
@@ -82,7 +83,7 @@ export class Reply {
     if (job && typeof job._writes !== "function") {
       throw new TypeError("the option job must be the result of queue.job(data)");
     }
-    await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), job);
+    await new Start(this.#log).run({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options), job);
   }
 
   /**

@@ -221,13 +221,37 @@ export class Session {
   }
 
   /**
-   * Not part of the public API. Does nothing at another revision.
-   * @param {string} reason @param {Integer | "*"} ifRevision
+   * Not part of the public API. Does nothing at another revision. Returns the log as it is afterwards, and the token of
+   * the lease with its name: null if that is not held, undefined if the node has not said.
+   * @param {string} reason @param {Integer | "*"} revision
    */
-  async _stopAt(reason, ifRevision) {
-    await this._writeEncoded([], { ifRevision }, { close: { reason, stopped: true } }).catch((error) => {
+  async _stopAt(reason, revision) {
+    const request = this.#writeRequest([], { ifRevision: revision }, { close: { reason, stopped: true } });
+    const answer = await this.#transport.write({ ...request, query: { info: true } }).catch((error) => {
       if (!isMismatch(error)) throw error;
     });
+    return { info: await this.#infoIn(answer?.json), leaseToken: answer?.json.lease_token };
+  }
+
+  /**
+   * Not part of the public API. Throws what the write would, and changes nothing. Returns the log as it is, and the
+   * cluster's --max-session-size.
+   * @param {import("./entries.js").EncodedEntry[]} entries @param {CallOptions & Changes} changes
+   * @returns {Promise<{ info: SessionInfo | null, limit: number | null }>}
+   */
+  async _dryRun(entries, changes) {
+    const request = {
+      ...this.#writeRequest(entries, changes),
+      query: { dry_run: true, info: true },
+      expects: ["dry_run"],
+    };
+    const { json } = await this.#transport.call(request, { signal: changes.signal });
+    return { info: await this.#infoIn(json), limit: json.limit };
+  }
+
+  /** @param {any} response To a write with `info`, which a node omits if it could not read the log. */
+  async #infoIn(response) {
+    return response?.info === undefined ? await this.info() : response.info && infoOf(response.info);
   }
 
   /**
@@ -399,10 +423,14 @@ export class Session {
    * @param {object} [more] Further members of the body.
    */
   async _writeEncoded(entries, options, more) {
-    const body = writeBody(entries, options, more);
-    const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
-    const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };
-    return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
+    return writtenOf((await this.#transport.write(this.#writeRequest(entries, options, more), options)).json);
+  }
+
+  /** @param {import("./entries.js").EncodedEntry[]} entries @param {Guard & Changes} changes @param {object} [more] */
+  #writeRequest(entries, changes, more) {
+    const headers = { ...ifRevision(changes.ifRevision), "Content-Type": "application/json" };
+    const body = writeBody(entries, changes, more);
+    return { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers, body };
   }
 
   /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */

@@ -35,7 +35,7 @@ export async function writeAnySize(transport, log, entries, { truncate = Infinit
     const end = (await log.info({ signal }))?.nextIndex ?? 0;
     const stage = new Stage(transport, log.name, await uniqueId(), Math.min(truncate, end));
     try {
-      for (const part of partsOf(entries)) await stage.add(part, { lease, signal });
+      await stage.add(entries, { lease, signal });
       return await commit([], { staged: { id: stage.id, count: entries.length } });
     } catch (error) {
       await stage.discard();
@@ -50,7 +50,6 @@ class Stage {
   #transport;
   #request;
   #firstIndex;
-  #count = 0;
 
   /** @param {Transport} transport @param {string} name @param {string} id @param {number} firstIndex */
   constructor(transport, name, id, firstIndex) {
@@ -61,22 +60,27 @@ class Stage {
     this.id = id;
   }
 
-  /**
-   * The cluster's --max-append-size is unknown, so a part that exceeds it is halved.
-   * @param {EncodedEntry[]} part @param {Options} options
-   */
-  async add(part, options) {
-    const body = writeBody(part, {}, { id: this.id, first_index: this.#firstIndex, offset: this.#count });
-    const headers = { "Content-Type": "application/json" };
-    const request = { ...this.#request, method: "POST", expects: ["count"], headers, body };
-    try {
-      await this.#transport.write(request, options);
-      this.#count += part.length;
-    } catch (error) {
-      if (!isTooLarge(error) || part.length === 1) throw error;
-      const middle = Math.ceil(part.length / 2);
-      await this.add(part.slice(0, middle), options);
-      await this.add(part.slice(middle), options);
+  /** @param {EncodedEntry[]} entries @param {Options} options */
+  async add(entries, options) {
+    const request = {
+      ...this.#request,
+      method: "POST",
+      expects: ["count"],
+      headers: { "Content-Type": "application/json" },
+    };
+    for (let offset = 0, maxLength = PART_LENGTH; offset < entries.length;) {
+      let length = 0;
+      const part = entries.slice(offset, offset + MAX_ENTRIES)
+        .filter(({ text }, place) => (length += text.length) <= maxLength || place === 0);
+      const body = writeBody(part, {}, { id: this.id, first_index: this.#firstIndex, offset });
+      try {
+        await this.#transport.write({ ...request, body }, options);
+        offset += part.length;
+      } catch (error) {
+        if (!isTooLarge(error) || part.length === 1) throw error;
+        // Ids count too, and a character can take several bytes, so the limit alone may not suffice.
+        maxLength = Math.min(maxLength / 2, 0.9 * (error.limit ?? Infinity));
+      }
     }
   }
 
@@ -87,24 +91,10 @@ class Stage {
   }
 }
 
-/** @param {EncodedEntry[]} entries */
-function* partsOf(entries) {
-  let part = [];
-  let length = 0;
-  for (const entry of entries) {
-    if (part.length === MAX_ENTRIES || (part.length > 0 && length + entry.text.length > PART_LENGTH)) {
-      yield part;
-      part = [];
-      length = 0;
-    }
-    part.push(entry);
-    length += entry.text.length;
-  }
-  yield part;
+/** @param {unknown} error @returns {error is InvalidRequest} */
+export function isTooLarge(error) {
+  return error instanceof InvalidRequest && /^(value_)?too_large$/.test(error.code ?? "");
 }
-
-/** @param {unknown} error */
-export const isTooLarge = (error) => error instanceof InvalidRequest && /^(value_)?too_large$/.test(error.code ?? "");
 
 /** @param {unknown} error */
 const isStale = (error) => error instanceof Conflict && /^(index|stage)_mismatch$/.test(error.code ?? "");

@@ -211,7 +211,7 @@ export class Transport {
       const mayHaveWritten = isWrite && exchange.wasSent && !exchange.wasRejected &&
         request.upload?.wasSentWhole !== false;
       if (result instanceof Misdirected) {
-        outcomeUnknown ||= mayHaveWritten && result.reachesRaftd;
+        outcomeUnknown ||= mayHaveWritten;
         misdirected.set(node, result.message);
         this.#avoid(node, result);
         if (candidates.length > 1) continue;

@@ -137,6 +137,11 @@ export class Answer {
     this.stream = stream;
   }
 
+  /** False for a proxy's own page, another server, a cluster port, and a node that is older than this client. */
+  get isFromNode() {
+    return this.headers.get("Raftd-Version") !== null;
+  }
+
   get json() {
     return this.#json ??= parse(decoder.decode(this.bytes));
   }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import { Client, NotFound } from "raftd";
-import { inOrder, pass, proxy, serve, startCluster, take } from "./cluster.js";
+import { inOrder, listen, pass, proxy, startCluster, take } from "./cluster.js";
 
 const { nodes, urls } = await startCluster();
 const client = new Client(...urls);
@@ -48,7 +48,7 @@ const WRITES = [
   (client) => client.heap("new").delete(),
 ];
 
-const constant = (status, body, headers) => serve((_, response) => response.writeHead(status, headers).end(body));
+const constant = (status, body, headers) => listen((_, response) => response.writeHead(status, headers).end(body));
 const FOREIGN = /not the client port of a raftd node/;
 const use = (url) => new RegExp(`Use (its client port, )?${url}\\.`);
 const WRONG = [
@@ -64,13 +64,13 @@ const WRONG = [
   [await constant(307, "", { Location: urls[0] }), new RegExp(`redirect to ${urls[0]}`)],
 ];
 
-/** Like release 0.4, which sends no Raftd-Absent. */
-function withoutHeader(paths = [], route = undefined) {
+/** Like an older node. */
+function withoutVersion(paths = []) {
   return proxy(urls[0], (request, response, answer) => {
     paths.push(request.url);
-    delete answer.headers["raftd-absent"];
+    delete answer.headers["raftd-version"];
     pass(request, response, answer);
-  }, route);
+  });
 }
 
 async function checkAbsence(client) {
@@ -93,8 +93,7 @@ test("every call at a wrong address fails, and names the right one if it can be 
     // The calls start together, so each is sent before another has found the address to be wrong.
     const wrong = new Client(url);
     await Promise.all([...READS, ...WRITES].map((call) => {
-      const expected = { name: "WrongAddress", message, outcomeUnknown: false };
-      return assert.rejects(call(wrong), expected, `${url}: ${call}`);
+      return assert.rejects(call(wrong), { name: "WrongAddress", message }, `${url}: ${call}`);
     }));
   }
   assert.deepEqual((await take(client.list())).map(({ key }) => key), ["there"]);
@@ -110,19 +109,39 @@ test("a wrong address among right ones is skipped, with one warning", async () =
   }
 });
 
-test("absence needs no further request with Raftd-Absent, and one verification without it", async () => {
-  const [current, older] = [[], []];
-  const counting = await proxy(urls[0], (...exchange) => current.push(exchange[0].url) && pass(...exchange));
-  for (const client of [new Client(counting), new Client(await withoutHeader(older))]) {
-    await checkAbsence(client);
-    await checkAbsence(client);
+test("absence needs no further request", async () => {
+  const paths = [];
+  await checkAbsence(new Client(await proxy(urls[0], (...all) => paths.push(all[0].url) && pass(...all))));
+  assert.equal(paths.length, 7);
+});
+
+test("an older node gets one clear error, and its writes are never taken for rejected", async () => {
+  const url = await withoutVersion();
+  const expected = { name: "WrongAddress", message: /Raftd-Version.*upgrade the servers first/ };
+  for (const read of [...READS, checkAbsence]) {
+    await assert.rejects(read(new Client(url)), { ...expected, outcomeUnknown: false });
   }
-  assert.deepEqual([current.length, older.length], [14, 15]);
+  const older = new Client(url);
+  await assert.rejects(older.put("older", "1"), { ...expected, outcomeUnknown: true });
+  await assert.rejects(older.put("older", "2"), { ...expected, outcomeUnknown: false });
+  assert.equal((await client.get("older")).text, "1");
+  const error = '{"error":"no","code":"unavailable"}';
+  for (const status of [500, 503, 507]) {
+    const failing = new Client(await constant(status, error, JSON_TYPE), { timeout: 3 });
+    await assert.rejects(failing.put("older", "3"), { outcomeUnknown: true });
+  }
+});
+
+test("during a rolling upgrade, a write that an older node has applied happens once", async () => {
+  const paths = [];
+  const log = inOrder(await withoutVersion(paths), urls[1]).session("rolling");
+  assert.deepEqual([await log.appendMessage("a"), await log.appendMessage("b")], [0, 1]);
+  assert.deepEqual([paths, warnings.splice(0).length], [["/v1/sessions/rolling", "/v1/txn"], 1]);
 });
 
 test("a node may be behind a path, also at a gateway that removes trailing slashes", async () => {
   for (const pattern of [/^\/store/, /^\/store|\/$/g]) {
-    const client = new Client(`${await withoutHeader([], (path) => path.replace(pattern, ""))}/store/`);
+    const client = new Client(`${await proxy(urls[0], pass, (path) => path.replace(pattern, ""))}/store/`);
     await checkAbsence(client);
     assert.equal((await client.get("there")).text, "value");
   }
@@ -132,10 +151,9 @@ test("a response about another name, or about an unknown route, is not absence",
   const decode = (path) => path.replaceAll("%2F", "/");
   const normalizing = new Client(await proxy(urls[0], pass, decode));
   await assert.rejects(normalizing.get("a/../b"), { name: "WrongAddress", message: /about key b/ });
-  const older = new Client(await withoutHeader([], decode));
-  assert.equal(await older.get("none"), null);
-  await assert.rejects(older.session("a/b").latest(), /unknown route/);
-  await assert.rejects(older.heap("a/b").info(), /rewrites paths/);
+  assert.equal(await normalizing.get("none"), null);
+  await assert.rejects(normalizing.session("a/b").latest(), /unknown route/);
+  await assert.rejects(normalizing.heap("a/b").info(), /rewrites paths/);
 });
 
 test("an address that was wrong is used as soon as it works", async () => {
@@ -155,10 +173,10 @@ for (
   ]
 ) {
   test(`a cluster port leads to the advertised address ${announced}`, async () => {
-    const url = await serve((request, response) => {
+    const url = await listen((request, response) => {
       const [status, document] = request.url === "/raft/status"
         ? [200, { node_id: "a", client_addrs: { a: announced } }]
-        : [404, { error: "there is nothing at this path", code: "not_found" }];
+        : [404, { error: "there is nothing at this path", code: "unknown_route", port: "cluster" }];
       response.writeHead(status, JSON_TYPE).end(JSON.stringify(document));
     });
     await assert.rejects(new Client(url).get("there"), ({ message }) => message.includes(`client port, ${advised}.`));

@@ -73,17 +73,22 @@ for (const [name, [steps, start, end]] of Object.entries(CHANGES)) {
   });
 }
 
-test("a failed read loses nothing", async () => {
+test("a broken connection within a batch loses nothing, and no page is read", async () => {
   const { options } = await written();
-  let pages = 0;
+  const paths = [];
   const url = await proxy(urls[0], (request, response, answer) => {
-    if (!request.url.includes("/entries") || ++pages !== 2) return pass(request, response, answer);
-    response.writeHead(403).end('{"error":"no permission","code":"forbidden"}');
+    if (request.url === "/readyz" || paths.push(request.url) > 1) return pass(request, response, answer);
+    let text = "";
+    answer.on("data", (part) => {
+      text += part;
+      if (text.length > 50_000 && !response.headersSent) {
+        response.writeHead(200, answer.headers).end(text.slice(0, 50_000));
+      }
+    });
   });
-  const feed = new Client(url, { timeout: 50 }).feed(options);
-  const changes = await take(feed, 1000);
-  await assert.rejects(take(feed, 1), { name: "Forbidden" });
-  assert.deepEqual(appends([...changes, ...await take(feed, COUNT - 1000)]), [...BATCH.entries()]);
+  const changes = await take(new Client(url, { timeout: 50 }).feed(options), COUNT);
+  assert.deepEqual(appends(changes), [...BATCH.entries()]);
+  assert.deepEqual(paths.map((path) => path.split("?")[0]), ["/v1/watch", "/v1/watch"]);
 });
 
 test("close and the signal stop a feed within a batch", async () => {

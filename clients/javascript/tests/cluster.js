@@ -90,15 +90,19 @@ export async function take(items, count = Infinity) {
 }
 
 /** The address of a server that does not keep the process alive. */
-export async function serve(handler) {
+export async function listen(handler) {
   const server = createServer(handler).on("connection", (socket) => socket.unref()).listen(0, "127.0.0.1");
   await once(server, "listening");
   return `http://127.0.0.1:${server.unref().address().port}`;
 }
 
+/** Like `listen`, for a stand-in for a node. */
+export const serve = (handler) =>
+  listen((request, response) => handler(request, response.setHeader("Raftd-Version", "1.0.0")));
+
 /** A proxy to the node. `relay(request, response, answer)` passes each response on, and `route` changes the path. */
 export function proxy(url, relay, route = (path) => path) {
-  return serve((request, response) => {
+  return listen((request, response) => {
     const { method, headers } = request;
     const onward = forward(url + route(request.url), { method, headers }, (answer) => relay(request, response, answer));
     response.on("close", () => onward.destroy());

@@ -11,7 +11,8 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { Client } from "raftd";
 
-const HEAD = 'HTTP/1.1 200 OK\r\nETag: "5"\r\nContent-Type: application/octet-stream\r\nCache-Control: no-cache\r\n';
+const HEAD =
+  'HTTP/1.1 200 OK\r\nRaftd-Version: 1.0.0\r\nETag: "5"\r\nContent-Type: application/octet-stream\r\nCache-Control: no-cache\r\n';
 const WHOLE = `${HEAD}Content-Length: 2\r\n\r\nab`;
 const GZIP = gzipSync("ab").toString("latin1");
 const chunked = (body) => `${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`;

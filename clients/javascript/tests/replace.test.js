@@ -61,7 +61,10 @@ test("a feed reports it as one change", async () => {
 
 test("a failure leaves the history intact", async () => {
   const log = await oldLog();
-  await assert.rejects(log.replace([...MANY, { text: "x".repeat(300_000) }]), { message: /max-append-size/ });
+  await assert.rejects(log.replace([...MANY, { text: "x".repeat(300_000) }]), {
+    message: /max-append-size/,
+    limit: 256 << 10,
+  });
   const stop = new AbortController();
   const aborted = (await interfering(() => stop.abort())).session(log.name);
   await assert.rejects(aborted.replace(MANY, { signal: stop.signal }), { name: "AbortError" });

@@ -249,7 +249,9 @@ test("a detached buffer is rejected, and text may be split inside a character", 
 test("an acknowledgement of other bytes is an error", async () => {
   for (const change of [{ size: 3 }, { digest: sha256("evil") }]) {
     const url = await proxy(urls[0], async (_, response, answer) => {
-      response.end(JSON.stringify({ ...JSON.parse(await text(answer)), ...change }));
+      response.setHeader("Raftd-Version", answer.headers["raftd-version"]).end(
+        JSON.stringify({ ...JSON.parse(await text(answer)), ...change }),
+      );
     });
     await assert.rejects(new Client(url).heap("acknowledged").write("good"), /not the ones sent/);
   }

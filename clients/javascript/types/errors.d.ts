@@ -1,15 +1,24 @@
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
-    /** @param {string} message @param {{ outcomeUnknown?: boolean, code?: string, cause?: unknown }} [details] */
+    /**
+     * @param {string} message
+     * @param {{ outcomeUnknown?: boolean, code?: string, limit?: number, resource?: string, cause?: unknown }} [details]
+     */
     constructor(message: string, details?: {
         outcomeUnknown?: boolean | undefined;
         code?: string | undefined;
+        limit?: number | undefined;
+        resource?: string | undefined;
         cause?: unknown;
     } | undefined);
     /** True if the write may have been applied. Read the current state before you retry. */
     outcomeUnknown: boolean;
     /** The server's error code, such as `no_space`. */
     code: string | undefined;
+    /** The limit in bytes that the request exceeds, if the server has named one. */
+    limit: number | undefined;
+    /** The kind of rule that the token lacks: `kv`, `sessions`, `heaps` or `leases`. */
+    resource: string | undefined;
 }
 /** A condition was not met. Nothing was changed. */
 export class Conflict extends RaftdError {

@@ -82,4 +82,3 @@ export type FeedOptions = {
     after?: string;
     signal?: AbortSignal;
 };
-import { expand } from "./batches.js";

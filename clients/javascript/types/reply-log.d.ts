@@ -13,8 +13,6 @@ export function publicReason(error: unknown): string;
 /** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
 export const ATTACHED: "/@raftd/";
 export const OVERDUE: "no job has worked on it";
-/** The least TTL of an open reply's log if it has a job, which may wait behind a backlog. */
-export const QUEUED_TTL: 86400;
 export class ReplyLog {
     /**
      * @param {import("./transport.js").Transport} transport
@@ -22,17 +20,16 @@ export class ReplyLog {
      * @param {string} conversation @param {string} id @param {number} [adapterTtl]
      */
     constructor(transport: import("./transport.js").Transport, chat: Session, conversation: string, id: string, adapterTtl?: number | undefined);
+    conversation: string;
+    adapterTtl: number | undefined;
     chat: import("./session.js").Session;
     id: string;
     /** @type {Session} */
     log: Session;
     /** @type {boolean} */
     storesMessage: boolean;
-    /**
-     * @param {import("./reply.js").Question} question @param {Record<string, unknown>} state @param {number} ttl
-     * @param {Integer | "*" | undefined} guard @param {import("./queue-layout.js").NewJob | null} [job]
-     */
-    start(question: import("./reply.js").Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./queue-layout.js").NewJob | null | undefined): Promise<void>;
+    /** @param {string} id @returns {ReplyLog} */
+    sibling(id: string): ReplyLog;
     /**
      * Stops an open reply, if its log is at `revision`, and settles it.
      * @param {ReplyStatus} status @param {string | null} [reason] @param {Integer} [revision]
@@ -60,6 +57,11 @@ export class ReplyLog {
     settle(seen: SessionInfo | null): Promise<Outcome>;
     /** Whether it is the current reply, or waits for that. */
     isStarted(): Promise<boolean>;
+    /** @param {Record<string, any>} state */
+    isNamedIn(state: Record<string, any>): boolean;
+    /** @param {Outcome} outcome @returns {Promise<EncodedEntry | null>} */
+    message(outcome: Outcome): Promise<EncodedEntry | null>;
+    head(): Promise<import("./session.js").Transcript>;
     #private;
 }
 export function pointerLogOf(conversation: string): string;

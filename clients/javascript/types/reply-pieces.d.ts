@@ -1,4 +1,3 @@
-export const IMPOSSIBLE_REVISION: bigint;
 export class Pieces {
     /** @param {import("./session.js").Session} log @param {import("./writer.js").Writer} writer */
     constructor(log: import("./session.js").Session, writer: import("./writer.js").Writer);

@@ -1,5 +1,10 @@
-/** @param {import("./transport.js").Request} request @param {Answer} answer @returns {Origin} */
-export function originOf({ method, expects, about }: import("./transport.js").Request, answer: Answer): Origin;
+/** @param {import("./transport.js").Request} request @param {Answer} answer */
+export function isExpected({ expects, about }: import("./transport.js").Request, answer: Answer): boolean;
+/**
+ * Whether a proxy in front of a node may have rejected the request.
+ * @param {Answer} answer
+ */
+export function isErrorPage({ isFromNode, status, code }: Answer): boolean;
 /**
  * What an unexpected response says, for a message.
  * @param {Answer} answer
@@ -12,11 +17,6 @@ export type Resource = {
 };
 /**
  * The body of a successful response: a value or a heap, an event
- *   stream, or a JSON object with these members, of which the first is the payload.
+ *   stream, or a JSON object with these members.
  */
 export type Expectation = "bytes" | "events" | string[];
-/**
- * A plausible response is accepted only from an address that is
- *   known to be a client port.
- */
-export type Origin = "genuine" | "plausible" | "foreign";

@@ -88,10 +88,24 @@ export class Session {
      */
     _sibling(name: string): Session;
     /**
-     * Not part of the public API. Does nothing at another revision.
-     * @param {string} reason @param {Integer | "*"} ifRevision
+     * Not part of the public API. Does nothing at another revision. Returns the log as it is afterwards, and the token of
+     * the lease with its name: null if that is not held, undefined if the node has not said.
+     * @param {string} reason @param {Integer | "*"} revision
      */
-    _stopAt(reason: string, ifRevision: Integer | "*"): Promise<void>;
+    _stopAt(reason: string, revision: Integer | "*"): Promise<{
+        info: any;
+        leaseToken: any;
+    }>;
+    /**
+     * Not part of the public API. Throws what the write would, and changes nothing. Returns the log as it is, and the
+     * cluster's --max-session-size.
+     * @param {import("./entries.js").EncodedEntry[]} entries @param {CallOptions & Changes} changes
+     * @returns {Promise<{ info: SessionInfo | null, limit: number | null }>}
+     */
+    _dryRun(entries: import("./entries.js").EncodedEntry[], changes: CallOptions & Changes): Promise<{
+        info: SessionInfo | null;
+        limit: number | null;
+    }>;
     /**
      * The stored entries, and then new ones as they are written. A loop ends only when the log is complete. Otherwise it
      * throws Stopped or WriterLost after the last entry, or LogReset, LogTrimmed or NotFound.

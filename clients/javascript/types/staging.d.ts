@@ -5,10 +5,12 @@
  * @returns {Promise<Written>}
  */
 export function writeAnySize(transport: Transport, log: import("./session.js").Session, entries: EncodedEntry[], { truncate, lease, signal }: Options, commit: (inline: EncodedEntry[], more?: object) => Promise<Written>): Promise<Written>;
-export function isTooLarge(error: unknown): boolean;
+/** @param {unknown} error @returns {error is InvalidRequest} */
+export function isTooLarge(error: unknown): error is InvalidRequest;
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Written = import("./entries.js").Written;
 export type Transport = import("./transport.js").Transport;
 export type Options = import("./session.js").RetriedOptions & import("./session.js").Guard & {
     truncate?: number;
 };
+import { InvalidRequest } from "./errors.js";

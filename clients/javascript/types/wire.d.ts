@@ -67,6 +67,8 @@ export class Answer {
     headers: Pick<Headers, "get">;
     bytes: Uint8Array;
     stream: import("./transport.js").Stream | undefined;
+    /** False for a proxy's own page, another server, a cluster port, and a node that is older than this client. */
+    get isFromNode(): boolean;
     get json(): any;
     /** @returns {Integer} */
     get revision(): Integer;

@@ -132,11 +132,10 @@ def test_a_write_during_the_checks_keeps_the_open_reply(url, monkeypatch):
 @pytest.mark.ci
 def test_a_write_during_the_checks_keeps_the_open_reply_in_javascript(url):
     program = """
-        const session = client.session(chat), { revision } = await session.read(), write = session.write.bind(session);
-        session.write = async (options) => {
-            session.write = write;
-            await write({ append: [{ data: "rival" }] });
-            return await write(options);
+        const session = client.session(chat), { revision } = await session.read(), check = session._dryRun;
+        session._dryRun = (...given) => {
+            session._dryRun = check;
+            return check.apply(session, given).finally(() => session.write({ append: [{ data: "rival" }] }));
         };
         return await session.reply("new").start({ ifRevision: revision }).catch((error) => error.code);
     """
