@@ -2,6 +2,9 @@
 
 /** @typedef {[accepted: string, test: (value: any) => boolean]} Type */
 
+/** Of a job. It keeps the due time within 16 digits of microseconds. */
+export const MAX_DELAY_SECONDS = 1e9;
+
 const tagOf = (/** @type {unknown} */ value) => Object.prototype.toString.call(value).slice(8, -1);
 export const isObject = (/** @type {unknown} */ value) => tagOf(value) === "Object";
 const serialized = (/** @type {any} */ value) => typeof value?.toJSON === "function" ? value.toJSON() : value;
@@ -61,6 +64,8 @@ const list = (accepted, test) => [accepted, (value) => Array.isArray(value) && A
 /** @type {Type} */
 export const TEXT = ["a string", isText];
 /** @type {Type} */
+export const STRING = ["a string", (value) => typeof value === "string"];
+/** @type {Type} */
 export const INDEX = ["an integer", (value) => isInteger(value) || isNumeral(value)];
 /** @type {Type} */
 const JSON_INDEX = ["an integer", isInteger];
@@ -71,6 +76,13 @@ export const SECONDS = [
 ];
 /** @type {Type} */
 export const JSON_SECONDS = ["a number of seconds", isNumber];
+/** @type {(least: number, most: number) => Type} */
+export const within = (least, most) => [
+  `${least} to ${most} seconds`,
+  (value) => isNumber(value) && value >= least && value <= most,
+];
+/** @type {Type} */
+const COUNT = ["an integer of at least 1", (value) => Number.isInteger(value) && value >= 1];
 /** @type {Type} */
 export const PREFIX = ["a string", isPrintable];
 export const OPTIONAL_PREFIX = nullable(PREFIX);
@@ -158,8 +170,10 @@ export const OPTIONS = {
   ifExists: BOOLEAN,
   expand: BOOLEAN,
   emptyIfAbsent: BOOLEAN,
-  id: ["a string", (value) => typeof value === "string"],
+  id: STRING,
   close: BOOLEAN,
+  replace: BOOLEAN,
+  untilEmpty: BOOLEAN,
   takeOver: BOOLEAN,
   keepPartial: BOOLEAN,
   logTtl: JSON_SECONDS,
@@ -167,11 +181,11 @@ export const OPTIONS = {
   leaseTtl: JSON_SECONDS,
   interval: JSON_SECONDS,
   timeout: SECONDS,
-  delay: JSON_SECONDS,
-  backoff: JSON_SECONDS,
-  grace: JSON_SECONDS,
-  concurrency: ["an integer", Number.isInteger],
-  attempts: ["an integer", Number.isInteger],
+  delay: within(0, MAX_DELAY_SECONDS),
+  backoff: within(0, MAX_DELAY_SECONDS),
+  grace: within(0, Infinity),
+  concurrency: COUNT,
+  attempts: COUNT,
   update: FUNCTION,
   foldSessionSummary: FUNCTION,
   limit: ["an integer from 1 to 1000", (value) => Number.isInteger(value) && value >= 1 && value <= 1000],
@@ -198,6 +212,11 @@ export function typeName(value) {
  */
 export function check(name, value, [accepted, test]) {
   if (!test(value)) throw new TypeError(`${name} must be ${accepted}, but got ${typeName(value)}`);
+}
+
+/** @param {unknown} isValid @param {string} message Of the RangeError. */
+export function checkRange(isValid, message) {
+  if (!isValid) throw new RangeError(message);
 }
 
 /**

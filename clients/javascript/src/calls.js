@@ -1,6 +1,6 @@
 // The options that each public call reads. `options.js` enforces this table.
 
-import { INDEX, KEY_WRITES, TEXT } from "./arguments.js";
+import { INDEX, KEY_WRITES, MAX_DELAY_SECONDS, TEXT, within } from "./arguments.js";
 
 /**
  * @typedef {object} Call
@@ -88,11 +88,15 @@ export const CALLS = {
   "Reply.events": { ...read("duration", "format"), types: { format: CHECKED_BY_CALL } },
   "Reply.run": ofExisting(basicWrite("leaseTtl", "wait")),
 
-  "Queue.add": basicWrite("id", "delay", "lease"),
+  "Queue.add": basicWrite("id", "delay", "replace", "lease"),
   "Queue.job": { names: ["id", "delay"], isWrite: true },
-  "Queue.work": basicWrite("concurrency", "attempts", "leaseTtl", "backoff", "grace"),
+  "Queue.work": {
+    ...basicWrite("concurrency", "attempts", "leaseTtl", "backoff", "grace", "timeout", "untilEmpty"),
+    types: { leaseTtl: within(1, MAX_DELAY_SECONDS), timeout: within(0.001, Infinity) },
+  },
   "Queue.stats": read(),
   "Queue.failed": read(),
+  "Queue.cancel": ofExisting(basicWrite()),
   "Queue.remove": ofExisting(basicWrite("wait")),
 
   "new RaftdSessionStore": {

@@ -324,7 +324,7 @@ export class Client {
 
   /** @param {string} name Without a slash. @returns {Queue} */
   queue(name) {
-    return new Queue(this.#transport, this, name);
+    return new Queue(this.#transport, name);
   }
 
   /**

@@ -1,5 +1,7 @@
 // What can go wrong. Each message says what happened, to what, and what to do.
 
+import { check, MAX_DELAY_SECONDS, SECONDS } from "./arguments.js";
+
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
   /**
@@ -85,6 +87,20 @@ export class ReplyEnded extends RaftdError {
 export class ReplyError extends Error {
   name = "ReplyError";
 }
+/** Throw it in a job's handler to name the delay of the next attempt. It counts as a failure. */
+export class RetryAfter extends Error {
+  name = "RetryAfter";
+
+  /** @param {number | string} seconds Also as in a `Retry-After` header. @param {string} [message] */
+  constructor(seconds, message = `retry after ${seconds} s`) {
+    super(message);
+    check("the delay of RetryAfter", seconds, SECONDS);
+    this.seconds = Number(seconds);
+    if (!(this.seconds >= 0 && this.seconds <= MAX_DELAY_SECONDS)) {
+      throw new RangeError(`the delay of RetryAfter must be 0 to ${MAX_DELAY_SECONDS} seconds, not ${seconds}`);
+    }
+  }
+}
 /** The writer's lease ended before it closed the log. A successor may still continue it. */
 export class WriterLost extends RaftdError {}
 /** The log was truncated, created again or restored. Discard its entries, and follow it from the start. */
@@ -123,6 +139,7 @@ const CLASSES = {
   Stopped,
   ReplyEnded,
   ReplyError,
+  RetryAfter,
   WriterLost,
   LogReset,
   LogTrimmed,

@@ -6,9 +6,8 @@ export { Feed } from "./feed.js";
 export { Follower } from "./follower.js";
 export { Heap } from "./heap.js";
 export { Lease } from "./lease.js";
-export { FailedJob, Queue } from "./queue.js";
-export { NewJob } from "./queue-layout.js";
-export { Job } from "./queue-runner.js";
+export { FailedJob, NewJob, Queue } from "./queue.js";
+export { Job } from "./queue-attempt.js";
 export { Replies, Reply } from "./reply.js";
 export { Session } from "./session.js";
 export { Writer } from "./writer.js";
@@ -18,7 +17,7 @@ export { Writer } from "./writer.js";
 /** @typedef {import("./follower.js").StreamEntry} StreamEntry */
 /** @typedef {import("./heap.js").HeapInfo} HeapInfo */
 /** @typedef {import("./lease.js").Holder} Holder */
-/** @typedef {import("./queue-store.js").QueueStats} QueueStats */
+/** @typedef {import("./queue.js").QueueStats} QueueStats */
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./entries.js").Written} Written */

@@ -124,6 +124,12 @@ export function encode(document) {
   return { text: unmark(text, mark), values, isStrict };
 }
 
+/**
+ * False if text from `encode` has NaN or Infinity.
+ * @param {string} text
+ */
+export const isJson = (text) => !/NaN|Infinity/.test(text.replace(/\\./g, "").replace(/"[^"]*"/g, ""));
+
 /** @param {string} text */
 export const isWellFormed = (text) => !LONE_SURROGATE.test(text);
 

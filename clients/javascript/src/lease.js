@@ -20,7 +20,8 @@ const SHORTEST_PAUSE_SECONDS = 0.05;
 const LONGEST_SLEEP_SECONDS = 1;
 /** Shorter pauses of the event loop than this part of the TTL leave enough turns for an ordinary renewal. */
 const TICKS_PER_TTL = 30;
-const BLOCKING_RENEWAL_SECONDS = 2;
+/** What makes a renewal complete within one turn of the event loop. */
+export const BLOCKING = { lane: null, isBlocking: true, timeLimit: 2 };
 /** The members of the response to a grant or a renewal. */
 const GRANT = ["token", "ttl"];
 
@@ -37,11 +38,8 @@ export class Lease {
   /** True from the request for a renewal until one succeeds. */
   #awaitsRenewal = false;
 
-  /**
-   * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
-   * @param {AbortSignal} [releaseOn]
-   */
-  constructor(transport, name, token, deadline, releaseOn) {
+  /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
+  constructor(transport, name, token, deadline) {
     this.#transport = transport;
     this.#deadline = deadline;
     this.name = name;
@@ -49,13 +47,22 @@ export class Lease {
     this.token = token;
     /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     this.claim = `${segment(name)};${token}`;
-    const ticker = new Ticker(tickOf(deadline.seconds), async (wasBlocked) => {
-      if (wasBlocked && this.isHeld) this.#extend(await renewBlocking(transport, name, token, this.#deadline));
+  }
+
+  /**
+   * Not part of the public API. Starts the renewals.
+   * @param {AbortSignal} [releaseOn]
+   */
+  _start(releaseOn) {
+    const { name, token } = this;
+    const ticker = new Ticker(tickOf(this.#deadline.seconds), async (wasBlocked) => {
+      if (wasBlocked && this.isHeld) this._extend(await renewBlocking(this.#transport, name, token, this.#deadline));
     });
     onAbort(this.#renewal.signal, () => ticker.stop());
     this.#keep();
     if (releaseOn?.aborted) this.#abandon(releaseOn.reason);
     else onAbort(this.#renewal.signal, onAbort(releaseOn, () => this.#abandon(releaseOn?.reason)));
+    return this;
   }
 
   /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
@@ -151,7 +158,7 @@ export class Lease {
       try {
         const { seconds, left } = this.#deadline;
         this.#awaitsRenewal = true;
-        this.#extend(await renew(this.#transport, this.name, this.token, seconds, { timeLimit: left }, signal));
+        this._extend(await renew(this.#transport, this.name, this.token, seconds, { timeLimit: left }, signal));
         this.#awaitsRenewal = false;
       } catch (error) {
         if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this.#lose(error);
@@ -159,8 +166,11 @@ export class Lease {
     }
   }
 
-  /** @param {Deadline} deadline */
-  #extend(deadline) {
+  /**
+   * Not part of the public API.
+   * @param {Deadline} deadline
+   */
+  _extend(deadline) {
     if (this.isHeld && deadline.left > this.#deadline.left) this.#deadline = deadline;
   }
 
@@ -208,7 +218,7 @@ async function waitFor(transport, name, terms, signal) {
       if (wasBlocked) deadline = await renewBlocking(transport, name, token, deadline);
       // A silent node may have used up the time. The lease counts anew if the cluster still renews it.
       if (deadline.left < ttl / 3) deadline = await renew(transport, name, token, ttl);
-      return new Lease(transport, name, token, deadline, releaseOn);
+      return new Lease(transport, name, token, deadline)._start(releaseOn);
     };
     try {
       return await ask(signal);
@@ -247,12 +257,11 @@ async function renew(transport, name, token, ttl, overrides = {}, signal) {
  */
 async function renewBlocking(transport, name, token, deadline) {
   if (deadline.left > deadline.seconds * 2 / 3 || !mayBlock()) return deadline;
-  const overrides = { lane: null, isBlocking: true, timeLimit: BLOCKING_RENEWAL_SECONDS };
-  return await renew(transport, name, token, deadline.seconds, overrides).catch(() => deadline);
+  return await renew(transport, name, token, deadline.seconds, BLOCKING).catch(() => deadline);
 }
 
 /** @param {number} ttl */
-const tickOf = (ttl) => Math.min(ttl / TICKS_PER_TTL, LONGEST_SLEEP_SECONDS);
+export const tickOf = (ttl) => Math.min(ttl / TICKS_PER_TTL, LONGEST_SLEEP_SECONDS);
 
 /** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
 export async function nextHolder(transport, name, options) {

@@ -1,11 +1,9 @@
 // Limits on the requests that one client has in flight, and so on its connections.
 
-import { onAbort } from "./time.js";
+import { LONGEST_TIMER_SECONDS, onAbort } from "./time.js";
 
 /** A transfer whose source or consumer blocks for this long gives up its slot. */
 const IDLE_SECONDS = 0.5;
-/** A longer timer would fire at once. */
-const LONGEST_TIMER_SECONDS = 2 ** 31 / 1000 - 1;
 
 /** Each kind of request has its own lane, so that no kind can exhaust another's slots. Watches need no slot. */
 export class Pool {

@@ -1,69 +1,62 @@
-// The leases of a queue's worker.
+// Renews the leases of a worker's jobs together, until their outcomes are acknowledged.
 
-import { acquire } from "./lease.js";
+import { mayBlock } from "./blocking-http.js";
+import { BLOCKING, tickOf } from "./lease.js";
+import { Deadline, JITTER_SECONDS } from "./time.js";
 
-/** @typedef {import("./lease.js").Lease} Lease */
+const RENEWAL = { subject: "renew leases", method: "POST", path: "/v1/leases", expects: ["lost"], lane: null };
 
-export class LeasePool {
-  #transport;
-  #prefix;
-  #ttl;
-  #count = 0;
-  /** @type {Set<Lease>} */
-  #held = new Set();
-  /** @type {Lease[]} */
-  #spares = [];
-  #closing = new AbortController();
+export class Renewals {
+  /** @type {Set<import("./queue-attempt.js").Attempt>} */
+  held = new Set();
+  /** Whether a lease had less than two thirds of its TTL left at the last tick. */
+  isBehind = false;
+  /** Runs for one TTL after a lease has missed its renewals. */
+  lapse = new Deadline(0);
+  #context;
+  #nextTick = new Deadline(0);
+  /** The renewals in flight, by whether they block. */
+  #inFlight = new Set();
 
-  /** @param {import("./transport.js").Transport} transport @param {string} prefix @param {number} ttl */
-  constructor(transport, prefix, ttl) {
-    this.#transport = transport;
-    this.#prefix = prefix;
-    this.#ttl = ttl;
+  /** @param {import("./queue-worker.js").Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
-  get hasSpare() {
-    for (const lease of this.#spares.filter((each) => !each.isHeld)) this.drop(lease);
-    return this.#spares.length > 0;
+  /** Ticks if that is overdue: several handlers can block the event loop before a timer gets its turn. */
+  catchUp() {
+    if (this.#nextTick.left === 0) this.tick();
   }
 
-  /** Each lease has a new name, so one whose grant was not received only expires. */
-  async acquire() {
-    const { signal } = this.#closing;
-    const lease = await acquire(this.#transport, `${this.#prefix}${this.#count++}`, { ttl: this.#ttl, signal });
-    if (signal.aborted) await lease.release();
-    else this.#held.add(lease);
-    return lease;
+  tick() {
+    const { leaseTtl: ttl } = this.#context;
+    const left = [...this.held].reduce((least, { deadline }) => Math.min(least, deadline.left), ttl);
+    if (left < tickOf(ttl)) {
+      this.lapse = new Deadline(ttl);
+      for (const attempt of this.held) if (attempt.deadline.left < tickOf(ttl)) attempt.interrupt();
+    }
+    this.isBehind = left < ttl * 2 / 3;
+    if (left < ttl * 2 / 3 + 2 * tickOf(ttl)) this.#renew(!this.#nextTick.left && mayBlock(), Math.max(left, ttl / 3));
+    this.#nextTick = new Deadline(tickOf(ttl) + JITTER_SECONDS);
   }
 
-  /**
-   * A lease with a higher fencing token.
-   * @param {import("./wire.js").Integer} afterToken
-   */
-  async take(afterToken) {
-    const spare = this.hasSpare && this.#spares[this.#spares.length - 1].token > afterToken && this.#spares.pop();
-    return spare || await this.acquire();
-  }
-
-  /** @param {Lease} lease */
-  giveBack(lease) {
-    if (this.#held.has(lease)) this.#spares.push(lease);
-  }
-
-  /**
-   * Stops renewing it.
-   * @param {Lease} lease
-   */
-  drop(lease) {
-    this.#spares = this.#spares.filter((each) => each !== lease);
-    this.#held.delete(lease);
-    lease._lose();
-  }
-
-  /** @param {boolean} releases A lease that is not released expires. */
-  async close(releases) {
-    this.#closing.abort();
-    if (releases) await Promise.all(Array.from(this.#held, (lease) => lease.release()));
-    for (const lease of this.#held) this.drop(lease);
+  /** @param {boolean} isBlocking After a pause of the event loop, since another may follow. @param {number} timeLimit */
+  async #renew(isBlocking, timeLimit) {
+    if (this.#inFlight.has(isBlocking)) return;
+    this.#inFlight.add(isBlocking);
+    const { transport, leaseTtl, closing } = this.#context;
+    const deadline = new Deadline(leaseTtl);
+    for (let rest = [...this.held], part; (part = rest.splice(0, 1000)).length > 0;) {
+      const json = { renew: part.map(({ claimed }) => claimed.lease) };
+      const request = { ...RENEWAL, timeLimit, ...isBlocking && BLOCKING, json };
+      // After an error, the next tick tries again.
+      const answer = await transport.write(request, { signal: closing.signal }).catch(() => undefined);
+      const lost = new Set(answer?.json.lost);
+      for (const attempt of answer ? part : []) {
+        if (lost.has(attempt.lease.name) && this.held.delete(attempt)) attempt.interrupt();
+        else if (deadline.left > attempt.deadline.left) attempt.lease._extend(attempt.deadline = deadline);
+      }
+    }
+    this.#inFlight.delete(isBlocking);
   }
 }

@@ -1,227 +1,218 @@
-// A worker of a job queue. It keeps the board current, and executes what the scheduler decides.
+// A worker of a job queue: it claims jobs, runs them, and reports their outcomes with its next claims.
 
-import { Compacted, Forbidden, InvalidRequest, RaftdError, Unauthorized, WrongAddress } from "./errors.js";
-import { wallTime } from "./queue-layout.js";
-import { LeasePool } from "./queue-leases.js";
-import { handedBack } from "./queue-outcomes.js";
-import { JobRunner, RETRY_SECONDS, TICK_SECONDS } from "./queue-runner.js";
-import { Scheduler } from "./queue-scheduler.js";
-import { warn } from "./runtime.js";
-import { Deadline, onAbort, sleep } from "./time.js";
+import { Forbidden, InvalidRequest, RaftdError, Unauthorized, Unavailable, WrongAddress } from "./errors.js";
+import { stringify } from "./json.js";
+import { tickOf } from "./lease.js";
+import { Attempt, CLEANUP_SECONDS, POSTPONED, RELEASE } from "./queue-attempt.js";
+import { Renewals } from "./queue-leases.js";
+import { QueuedReply } from "./reply-queue.js";
+import { uniqueId, warn } from "./runtime.js";
+import { Deadline, forwardAbort, sleep, soon } from "./time.js";
+import { jsonBody } from "./wire.js";
 
-/** How long a stopping worker waits for handlers that it has aborted. */
-const CLEANUP_SECONDS = 1;
-/** After an outage, other workers get this long to register again before their jobs count as orphans. */
-const REJOIN_SECONDS = 2;
+/** @typedef {import("./queue-attempt.js").JobOutcome} JobOutcome */
+/**
+ * @typedef {Required<Omit<import("./queue.js").WorkOptions, "signal">> & { handler: (job: any) => unknown, worker: string,
+ *   transport: import("./transport.js").Transport, claim: import("./transport.js").Request,
+ *   queue: import("./queue.js").Queue, closing: AbortController }} Context
+ */
+
+/** While the cluster stores one claim, the jobs of the other run. */
+const CLAIMS_IN_FLIGHT = 2;
+const MAX_BATCH = 250;
+const POLL_SECONDS = 0.02;
 const MISCONFIGURED = [Unauthorized, Forbidden, WrongAddress, InvalidRequest];
-
-/** Runs the action after the promises that are ready, so that it sees all changes of one write. */
-const soon = (/** @type {() => void} */ action) => (Reflect.get(globalThis, "setImmediate") ?? setTimeout)(action);
-const clock = () => performance.now() / 1000;
+/** A fatal job of one queue must not kill a job that runs alone in the worker of another. */
+let isIsolating = false;
 
 export class Worker {
-  #client;
-  #layout;
   #context;
-  /** @type {Set<JobRunner>} */
-  #runners = new Set();
-  /** @type {import("./lease.js").Lease | undefined} The lease of the key that shows this worker to the others. */
-  #presence;
-  /** @type {import("./wire.js").Integer} The revision of that key. */
-  #registeredAt = Infinity;
-  /** @type {Set<string>} The kinds of background work in progress. */
-  #busy = new Set();
-  #nextTick = -Infinity;
-  /** @type {(() => void) | undefined} Ends the present wait for news. */
-  #wake;
+  #renewals;
+  /** @type {Set<Attempt>} Those without an outcome. */
+  #active = new Set();
+  /** @type {[Attempt, JobOutcome][]} Not yet sent. */
+  #outcomes = [];
+  /** @type {Set<{ count: number, deadline: Deadline }>} In flight. */
+  #claims = new Set();
+  #replyWrites = 0;
+  #isWaiting = false;
+  #isDue = false;
+  #isScheduled = false;
   /** Once the cluster has accepted this worker, it outlasts errors such as an expired token. */
   #hasWorked = false;
-  #closing = new AbortController();
-  /** @type {{ error: unknown } | undefined} */
-  #failure;
+  #isFailing = false;
+  #stopping = new AbortController();
 
-  /**
-   * @param {import("./transport.js").Transport} transport @param {import("./client.js").Client} client
-   * @param {import("./queue-layout.js").Layout} layout @param {string} name
-   * @param {Omit<import("./queue-runner.js").Context, "leases" | "scheduler">} parts
-   */
-  constructor(transport, client, layout, name, parts) {
-    this.#client = client;
-    this.#layout = layout;
-    const leases = new LeasePool(transport, `${layout.root}${name}/`, parts.settings.leaseTtl);
-    this.#context = { ...parts, leases, scheduler: new Scheduler(layout, name, parts.settings) };
+  /** @param {Context} context */
+  constructor(context) {
+    this.#context = context;
+    this.#renewals = new Renewals(context);
   }
 
   /** @param {AbortSignal} [signal] */
   async work(signal) {
-    const { scheduler } = this.#context;
-    const unsubscribe = onAbort(signal, () => {
-      scheduler.isStopping = true;
-      this.#notify();
-    });
-    try {
-      await this.#schedule(() => this.#failure || signal?.aborted);
-    } finally {
-      unsubscribe();
-      scheduler.isStopping = true;
-      await this.#shutDown();
-    }
-    if (this.#failure) throw this.#failure.error;
+    const { leaseTtl, grace, transport, closing } = this.#context;
+    const unsubscribe = forwardAbort(signal, this.#stopping);
+    const reminders = setInterval(() => this.#reportStopping(), 1000 * leaseTtl / 3);
+    const isBusy = () => this.#active.size + this.#outcomes.length + this.#claims.size + this.#replyWrites > 0;
+    await this.#tickWhile(() => !this.#stopping.signal.aborted, Infinity, tickOf(leaseTtl), this.#stopping.signal);
+    await this.#tickWhile(isBusy, grace, POLL_SECONDS);
+    for (const attempt of this.#active) attempt.interrupt(new Error("the worker is stopping"));
+    await this.#tickWhile(isBusy, CLEANUP_SECONDS + transport.timeout, POLL_SECONDS);
+    unsubscribe();
+    clearInterval(reminders);
+    closing.abort();
+    if (this.#stopping.signal.reason?.fatalError) throw this.#stopping.signal.reason.fatalError;
   }
 
-  /** @param {() => unknown} isDone */
-  async #schedule(isDone, seconds = Infinity) {
-    for (const deadline = new Deadline(seconds); !isDone() && deadline.left > 0;) {
-      this.#dispatch();
-      await new Promise((resolve) => {
-        const timer = setTimeout(() => this.#notify(), 1000 * Math.min(deadline.left, TICK_SECONDS));
-        this.#wake = () => {
-          clearTimeout(timer);
-          soon(() => resolve(undefined));
-        };
-      });
+  /** @param {() => boolean} condition @param {number} seconds @param {number} pause @param {AbortSignal} [signal] */
+  async #tickWhile(condition, seconds, pause, signal) {
+    for (const deadline = new Deadline(seconds); condition() && deadline.left > 0; await sleep(pause, signal)) {
+      this.#renewals.tick();
+      this.#schedule();
     }
   }
 
-  #notify() {
-    this.#wake?.();
-    this.#wake = undefined;
+  /** Dispatches after the handlers that are ready, so that their outcomes share a claim. */
+  #schedule() {
+    this.#renewals.catchUp();
+    if (!this.#isScheduled) soon(() => this.#context.closing.signal.aborted || this.#dispatch());
+    this.#isScheduled = true;
   }
 
   #dispatch() {
-    const { scheduler, leases, store } = this.#context;
-    const { board } = scheduler;
-    const now = clock();
-    this.#start("watch", () => this.#follow());
-    const isRegistered = this.#presence?.isHeld;
-    if (!isRegistered || (board.revision >= this.#registeredAt && !board.workers.has(scheduler.worker))) {
-      if (scheduler.runs.size > 0 || !scheduler.isStopping) this.#start("register", () => this.#register());
-    } else if (board.workers.has(scheduler.worker)) {
-      for (const run of scheduler.newRuns(now, wallTime())) this.#run(run);
-      const slots = this.#busy.has("offer") ? [] : scheduler.slotChanges();
-      if (slots.length > 0) this.#start("offer", () => this.#offer(slots));
-      // With a spare lease, one write starts the next job.
-      if (scheduler.runs.size === 0 && !scheduler.isStopping && !leases.hasSpare) {
-        this.#start("prefetch", async () => leases.giveBack(await leases.acquire()));
-      }
+    this.#isScheduled = false;
+    const { concurrency } = this.#context;
+    const batch = Math.min(Math.ceil(concurrency / CLAIMS_IN_FLIGHT), MAX_BATCH);
+    // After a stall, the server has put back jobs that this worker may yet complete. A claim would start them again.
+    const isStalled = this.#renewals.lapse.left > 0 &&
+      (this.#outcomes.length + this.#claims.size > 0 || [...this.#active].some(({ lease }) => !lease.isHeld));
+    let free = this.#stopping.signal.aborted || isStalled ? 0 : concurrency - this.#active.size;
+    for (const { count } of this.#claims) free -= count;
+    while (this.#claims.size < CLAIMS_IN_FLIGHT && (this.#outcomes.length > 0 || (this.#isDue && free > 0))) {
+      const outcomes = this.#outcomes.splice(0, batch);
+      const count = Math.max(0, Math.min(batch, free - this.#outcomes.length));
+      free -= count;
+      this.#isDue &&= count === 0;
+      this.#claim(count, outcomes);
     }
-    if (now < this.#nextTick || !isRegistered || scheduler.isStopping) return;
-    this.#nextTick = now + TICK_SECONDS;
-    const cleanups = scheduler.cleanups(now, wallTime());
-    if (cleanups.length === 0) return;
-    this.#start("clean up", async () => {
-      for (const task of cleanups) await store.cleanUp(task);
+    if (free > 0 && this.#claims.size === 0 && !this.#isWaiting) this.#wait();
+  }
+
+  /** Waits until a job is due, without a write. A silent node delays a job by up to `wait`. */
+  async #wait() {
+    this.#isWaiting = true;
+    const { signal } = this.#stopping;
+    const { transport, queue, untilEmpty } = this.#context;
+    const wait = untilEmpty ? 0.1 : 5;
+    const request = { ...this.#request({ count: 0, wait }), wait };
+    if ((await this.#persist(() => transport.call(request, { signal }), signal))?.due) this.#isDue = true;
+    else if (untilEmpty && this.#active.size === 0) {
+      const stats = await this.#persist(async () => ({ json: await queue.stats({ signal }) }), signal);
+      if (stats && stats.waiting + stats.delayed + stats.running === 0) this.#stopping.abort();
+    }
+    this.#isWaiting = false;
+    this.#schedule();
+  }
+
+  /** @param {number} count @param {[Attempt, JobOutcome][]} reported */
+  async #claim(count, reported) {
+    const { transport, leaseTtl, closing: { signal } } = this.#context;
+    const claim = { count, deadline: new Deadline(leaseTtl) };
+    this.#claims.add(claim);
+    const outcomes = reported.map(([{ claimed, lease }, { publicReason: _, ...outcome }]) => {
+      return { id: claimed.id, token: lease.token, ...outcome };
     });
-  }
-
-  /**
-   * Unless such work is in progress.
-   * @param {string} kind @param {() => Promise<void>} work
-   */
-  async #start(kind, work) {
-    if (this.#busy.has(kind)) return;
-    this.#busy.add(kind);
-    await this.#reporting(work);
-    this.#busy.delete(kind);
-    this.#notify();
-  }
-
-  /**
-   * Pauses after an error, since the next dispatch repeats the work.
-   * @param {() => Promise<void>} work
-   */
-  async #reporting(work) {
-    try {
-      await work();
-    } catch (error) {
-      if (this.#closing.signal.aborted) return;
-      const isMisconfigured = !this.#hasWorked && MISCONFIGURED.some((kind) => error instanceof kind);
-      if (!(error instanceof RaftdError) || isMisconfigured) this.#failure ??= { error };
-      else warn(`queue ${this.#layout.name}: the worker will retry: ${error.message}`);
-      await sleep(RETRY_SECONDS, this.#closing.signal);
+    // All retries have one key, so that the jobs of a lost response are not left to die.
+    const options = { idempotencyKey: await uniqueId(), signal };
+    const response = await this.#persist(() => transport.write(this.#request({ count, outcomes }), options), signal);
+    this.#claims.delete(claim);
+    if (!response) return;
+    for (const [place, [attempt, { result, reason, publicReason }]] of reported.entries()) {
+      this.#renewals.held.delete(attempt);
+      if (response.outcomes[place] === "failed") this.#setAside(attempt.claimed, reason, publicReason);
+      if (response.outcomes[place] === "waiting" && result === "error") this.#track(attempt.reply?.retrying());
     }
+    for (const job of response.failed) this.#setAside(job, job.reason);
+    for (const job of response.jobs) this.#run(new Attempt(this.#context, job, claim.deadline));
+    this.#isDue ||= count > 0 && response.jobs.length === count;
+    this.#schedule();
   }
 
-  /** @param {import("./queue-scheduler.js").Run} run */
-  async #run(run) {
-    const runner = new JobRunner(this.#context, run);
-    this.#runners.add(runner);
-    await this.#reporting(() => runner.run());
-    this.#runners.delete(runner);
-    this.#context.scheduler.runs.delete(run.slot.key);
-    this.#notify();
+  /** @param {Attempt} attempt */
+  async #run(attempt) {
+    this.#active.add(attempt);
+    this.#renewals.held.add(attempt);
+    const isolates = attempt.claimed.alone && !isIsolating;
+    isIsolating ||= isolates;
+    const outcome = attempt.claimed.alone && !isolates ? POSTPONED : await this.#perform(attempt);
+    isIsolating &&= !isolates;
+    this.#active.delete(attempt);
+    this.#outcomes.push([attempt, outcome]);
+    this.#schedule();
   }
 
-  /** Pages are read between the changes, so each page is at least as new as the board. */
-  async #follow() {
-    const { store, scheduler } = this.#context;
-    const { signal } = this.#closing;
-    const board = await store.readBoard({ signal });
-    const fill = async () => {
-      for (const window of [board.ready, board.delayed]) if (window.needsPage) await store.extend(window, { signal });
-      this.#notify();
-    };
-    await fill();
-    scheduler.replaceBoard(board);
-    const fromRevision = BigInt(board.revision) + 1n;
-    try {
-      for await (const change of this.#client.watch(this.#layout.live, { fromRevision, signal })) {
-        board.apply(change);
-        board.revision = change.revision;
-        await fill();
+  /** @param {Attempt} attempt Its handler starts in a task of its own, since it may block. */
+  async #perform(attempt) {
+    for (await new Promise(soon); !this.#stopping.signal.aborted; await sleep(POLL_SECONDS)) {
+      this.#renewals.catchUp();
+      if (!attempt.lease.isHeld) break;
+      if (!this.#mayStart(attempt)) continue;
+      if (attempt.claimed.deaths > 0) this.#track(attempt.reply?.retrying());
+      return await attempt.run(this.#context);
+    }
+    return RELEASE;
+  }
+
+  /** @param {Attempt} attempt If its handler blocks, all leases must survive, also those in an unread response. */
+  #mayStart({ claimed, deadline }) {
+    if (claimed.alone && this.#active.size + this.#outcomes.length + this.#claims.size > 1) return false;
+    for (const claim of this.#claims) if (claim.deadline.left < deadline.seconds * 0.9) return false;
+    return !this.#renewals.isBehind && deadline.left > deadline.seconds * 2 / 3;
+  }
+
+  /** Keeps `remove` waiting for the handlers of cancelled jobs. */
+  #reportStopping() {
+    const lost = [...this.#active].filter((attempt) => !this.#isFailing && !this.#renewals.held.has(attempt));
+    for (const attempt of lost) this.#outcomes.push([attempt, { result: "stopping" }]);
+  }
+
+  /** @param {any} job */
+  #setAside(job, reason = "", publicReason = reason) {
+    const { transport, queue } = this.#context;
+    warn(`queue ${queue.name}: job ${job.id} is set aside: ${reason}`);
+    if (job.reply) this.#track(new QueuedReply(transport, queue.name, job).fail(publicReason));
+  }
+
+  /** @param {Promise<void> | undefined} replyWrite Only a stop waits for it. */
+  async #track(replyWrite) {
+    this.#replyWrites++;
+    await replyWrite?.catch((error) => warn(`cannot update the reply of a job: ${error}`));
+    this.#replyWrites--;
+  }
+
+  /** @param {object} members @returns {import("./transport.js").Request} */
+  #request(members) {
+    const { claim, worker, concurrency, attempts, backoff, leaseTtl } = this.#context;
+    const text = stringify({ worker, concurrency, attempts, backoff, lease_ttl: leaseTtl, ...members });
+    return { ...claim, ...jsonBody(text), lane: null, accepts: ({ code }) => code === "upgrade_pending" };
+  }
+
+  /** @param {() => Promise<{ json: any }>} send Retried, and its first error logged. @param {AbortSignal} signal */
+  async #persist(send, signal) {
+    for (; !signal.aborted; await sleep(0.5, signal)) {
+      try {
+        const { json } = await send();
+        if (json.error) throw new Unavailable(`queue ${this.#context.queue.name}: ${json.error}.`);
+        this.#hasWorked = true;
+        this.#isFailing = false;
+        return json;
+      } catch (error) {
+        const isMisconfigured = !this.#hasWorked && MISCONFIGURED.some((kind) => error instanceof kind);
+        if (isMisconfigured || !(error instanceof RaftdError)) return this.#stopping.abort({ fatalError: error });
+        if (!signal.aborted && !this.#isFailing) warn(`${error.message} The worker keeps trying.`);
+        this.#isFailing ||= !signal.aborted;
       }
-    } catch (error) {
-      // The next dispatch reads the board again.
-      if (!(error instanceof Compacted)) throw error;
-    }
-  }
-
-  async #register() {
-    const { leases, scheduler } = this.#context;
-    const lease = await leases.acquire();
-    try {
-      this.#registeredAt = await this.#client.put(this.#layout.workers + scheduler.worker, "{}", { endsWith: lease });
-    } catch (error) {
-      leases.drop(lease);
-      throw error;
-    }
-    if (this.#presence) {
-      leases.drop(this.#presence);
-      scheduler.recoversFrom = clock() + REJOIN_SECONDS;
-    }
-    this.#presence = lease;
-  }
-
-  /** @param {import("./queue-scheduler.js").SlotChange[]} slots */
-  async #offer(slots) {
-    let changedAt = /** @type {import("./wire.js").Integer} */ (0);
-    try {
-      const { revision, results } = await this.#client.transaction([], slots);
-      this.#hasWorked = true;
-      // The deletion of an absent key causes no change for the board to wait for.
-      if (slots.some((slot, index) => "put" in slot || results[index])) changedAt = revision;
-    } finally {
-      for (const slot of slots) this.#context.scheduler.endWrite("put" in slot ? slot.put : slot.delete, changedAt);
-    }
-  }
-
-  async #shutDown() {
-    const { leases, settings } = this.#context;
-    await this.#schedule(() => this.#runners.size === 0, settings.grace);
-    for (const runner of this.#runners) runner.handBack();
-    const isWriting = () => ["register", "offer", "prefetch"].some((kind) => this.#busy.has(kind));
-    await this.#schedule(() => this.#runners.size === 0 && !isWriting(), CLEANUP_SECONDS);
-    this.#closing.abort();
-    await leases.close(await this.#leave().then(() => true, () => false));
-  }
-
-  /** Hands back the jobs whose handlers have not ended, and those whose claims had no response. */
-  async #leave() {
-    const { store, scheduler: { worker } } = this.#context;
-    if (!this.#presence) return;
-    await this.#client.deletePrefix(`${this.#layout.slots}${worker}/`);
-    for (const entry of await store.running()) {
-      if (entry.progress.worker === worker) await store.settle(entry, null, handedBack(entry.progress));
     }
   }
 }

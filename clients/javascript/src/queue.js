@@ -1,77 +1,117 @@
 // A job queue: its producers, workers and operators.
 
-import { check, FUNCTION } from "./arguments.js";
+import { check, checkRange, FUNCTION, STRING } from "./arguments.js";
+import { Conflict } from "./errors.js";
+import { encode, isJson, isWellFormed, stringify } from "./json.js";
 import { checkOptions, takeNoOptions } from "./options.js";
-import { decodeProgress, Layout, membersOf, NewJob, STRING } from "./queue-layout.js";
-import { JobStore } from "./queue-store.js";
 import { Worker } from "./queue-worker.js";
-import { uniqueId } from "./runtime.js";
+import { QueuedReply } from "./reply-queue.js";
+import { processName, uniqueId } from "./runtime.js";
+import { Deadline, sleep } from "./time.js";
+import { copyOf, ifRevision, jsonBody, segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** @typedef {import("./wire.js").KeyValue} KeyValue */
 /** @typedef {{ id?: string, delay?: number }} NewJobOptions */
 /**
  * @typedef {object} WorkOptions
  * @property {number} [concurrency] 16 by default.
- * @property {number} [attempts] A job is set aside after so many failures: 5 by default.
+ * @property {number} [attempts] A job is set aside after so many failures: 10 by default.
+ * @property {number} [timeout] An attempt that takes longer fails, and its `signal` aborts. No limit by default.
  * @property {number} [leaseTtl] If this worker dies, others take its jobs after this time: 10 by default.
  * @property {number} [backoff] The delay of the first retry, which doubles each time: 1 by default.
  * @property {number} [grace] How long jobs may continue after `signal`: 8 by default. The rest are handed back.
+ * @property {boolean} [untilEmpty] Returns once no job is waiting, delayed or running.
  * @property {AbortSignal} [signal] Stops the worker.
  */
+/**
+ * @typedef {Record<"waiting" | "delayed" | "running" | "failed" | "workers", number> & { oldestAge: number | null }}
+ *   QueueStats `workers` counts those that hold a job. `oldestAge` is the seconds since the oldest waiting job was due.
+ */
+
+const DEFAULTS = { concurrency: 16, attempts: 10, timeout: Infinity, leaseTtl: 10, backoff: 1, grace: 8 };
+
+/** @param {string} text @param {number} bytes */
+const fits = (text, bytes) => text !== "" && copyOf(text).length <= bytes && isWellFormed(text);
+
+/** What `Queue.job` returns. Pass it as the option `job` of a reply's `start`. */
+export class NewJob {
+  /** @param {string} queue @param {unknown} data @param {NewJobOptions} options */
+  constructor(queue, data, { id, delay = 0 }) {
+    const { text, isStrict } = encode(data);
+    checkRange(id === undefined || fits(id, 512), "the id of a job must have 1 to 512 bytes of well-formed Unicode");
+    checkRange(isStrict || isJson(text), "the data of a job must be JSON, which has no NaN or Infinity");
+    checkRange(fits(text, 1 << 20), "the data of a job exceeds 1 MiB. Store it in a heap, and pass its name.");
+    this._queue = queue;
+    this._id = id;
+    this._text = text;
+    this._delay = delay;
+  }
+
+  /** @param {string} id @param {object} reply Its link, as in docs/reference/jobs.md. */
+  _writes(id, reply) {
+    const due = String(Math.round(Date.now() * 1000 + this._delay * 1e6)).padStart(16, "0");
+    return [
+      { put: `queues/${this._queue}/jobs/${id}`, value: `{"data":${this._text},"reply":${stringify(reply)}}` },
+      { put: `queues/${this._queue}/live/${this._delay ? "delayed" : "ready"}/${due}/${id}`, value: "{}" },
+      { delete: `queues/${this._queue}/failed/${id}` },
+    ];
+  }
+}
 
 /** A job that was set aside. It stays until it is retried, deleted, or replaced by a new job with its id. */
 export class FailedJob {
-  #resolve;
+  #write;
 
-  /** @param {JobStore} store @param {string} id @param {KeyValue} entry @param {KeyValue} record */
-  constructor(store, id, entry, record) {
-    const { failures, deaths, token, time, reason } = decodeProgress(entry.text);
-    this.#resolve = (/** @type {boolean} */ retries) => store.resolve(id, entry, token, retries);
-    this.id = id;
+  /** @param {import("./transport.js").Transport} transport @param {string} queue @param {any} members */
+  constructor(transport, queue, { id, data = null, reason = "", failures, deaths, time, revision }) {
+    /** @type {(method: string, rest: string, member: string) => Promise<boolean>} */
+    this.#write = async (method, rest, member) => {
+      const request = route(queue, method, `/jobs/${segment(id)}${rest}`, member);
+      return Boolean((await transport.write({ ...request, headers: ifRevision(revision) })).json[member]);
+    };
+    this.id = String(id);
     /** Null if the job cannot be decoded. */
-    this.data = membersOf(record).data ?? null;
-    this.reason = reason;
-    this.attempts = failures + deaths;
-    this.failedAt = new Date(time / 1000);
+    this.data = data;
+    this.reason = String(reason);
+    this.attempts = Number(failures + deaths);
+    this.failedAt = new Date(time);
   }
 
   /** Queues it again, with all its attempts. Returns false if it was retried, deleted or replaced meanwhile. */
   retry() {
-    return this.#resolve(true);
+    return this.#write("POST", "/retry", "retried");
   }
 
   /** Returns false if it was retried, deleted or replaced meanwhile. */
   delete() {
-    return this.#resolve(false);
+    return this.#write("DELETE", "", "cancelled");
   }
 }
 
 /** Jobs that workers run at least once, roughly oldest first. A job can run again after a crash. */
 export class Queue {
   #transport;
-  #client;
-  #layout;
-  #store;
 
-  /** @param {import("./transport.js").Transport} transport @param {import("./client.js").Client} client @param {string} name */
-  constructor(transport, client, name) {
+  /** @param {import("./transport.js").Transport} transport @param {string} name */
+  constructor(transport, name) {
+    check("name", name, STRING);
+    checkRange(fits(name, 200) && !name.includes("/"), "the name of a queue must have 1 to 200 bytes, and no slash");
     this.#transport = transport;
-    this.#client = client;
-    this.#layout = new Layout(name);
-    this.#store = new JobStore(transport, client, this.#layout);
     this.name = name;
   }
 
   /**
    * Queues a job with JSON `data`, which is due after `delay`. `id` is random by default. Returns false, and stores
-   * nothing, if a job with this id is waiting, delayed or running.
-   * @param {unknown} data @param {NewJobOptions & Omit<import("./transport.js").WriteOptions, "idempotencyKey">} [options]
+   * nothing, if a job with this id is waiting, delayed or running. With `replace` it takes that job's place, and starts
+   * only after a running attempt has ended. So a job can schedule its own next run.
+   * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./session.js").RetriedOptions} [options]
    */
   async add(data, options) {
-    const { id, delay, ...terms } = checkOptions("Queue.add", options);
-    const job = new NewJob(this.#layout, data, { id, delay });
-    return await this.#store.add(job, id ?? await uniqueId(), terms);
+    const { id, delay, replace, ...terms } = checkOptions("Queue.add", options);
+    const { _text: text } = new NewJob(this.name, data, { id, delay });
+    const job = `{"data":${text},${stringify({ id: id ?? await uniqueId(), delay, replace }).slice(1)}`;
+    const request = { ...route(this.name, "POST", "/jobs", "added"), ...jsonBody(`{"jobs":[${job}]}`) };
+    return Boolean((await this.#transport.write(request, terms)).json.added[0]);
   }
 
   /**
@@ -80,34 +120,29 @@ export class Queue {
    * @param {unknown} data @param {NewJobOptions} [options]
    */
   job(data, options) {
-    return new NewJob(this.#layout, data, checkOptions("Queue.job", options));
+    return new NewJob(this.name, data, checkOptions("Queue.job", options));
   }
 
   /**
    * Calls `handler` for up to `concurrency` jobs at a time, until `signal` aborts. A job is done when its handler returns
    * or throws ReplyEnded. After another error it is retried, and finally set aside; after ReplyError at once.
    * It outlasts outages, but throws if the cluster rejects its token or settings at the start.
-   * @param {(job: import("./queue-runner.js").Job) => unknown} handler @param {WorkOptions} [options]
+   * @param {(job: import("./queue-attempt.js").Job) => unknown} handler @param {WorkOptions} [options]
    */
   async work(handler, options) {
     check("the first argument of work", handler, FUNCTION);
-    const { signal, ...given } = checkOptions("Queue.work", options);
-    const settings = { concurrency: 16, attempts: 5, leaseTtl: 10, backoff: 1, grace: 8, ...given };
-    for (const [name, least] of Object.entries({ concurrency: 1, attempts: 1, leaseTtl: 1, backoff: 0, grace: 0 })) {
-      const value = Reflect.get(settings, name);
-      if (value < least) throw new RangeError(`${name} must be at least ${least}, not ${value}`);
-    }
-    const name = (await uniqueId()).slice(0, 16);
-    const parts = { store: this.#store, settings, handler };
-    await new Worker(this.#transport, this.#client, this.#layout, name, parts).work(signal);
+    const { signal, untilEmpty = false, ...given } = checkOptions("Queue.work", options);
+    const settings = { ...DEFAULTS, ...given, untilEmpty, handler, worker: await processName() };
+    const parts = { transport: this.#transport, queue: this, claim: route(this.name, "POST", "/claim", "jobs") };
+    await new Worker({ ...settings, ...parts, closing: new AbortController() }).work(signal);
   }
 
-  /**
-   * Counts the jobs, with one request for each 1,000.
-   * @param {CallOptions} [options]
-   */
+  /** @param {CallOptions} [options] @returns {Promise<QueueStats>} */
   async stats(options) {
-    return await this.#store.stats(checkOptions("Queue.stats", options));
+    const terms = checkOptions("Queue.stats", options);
+    const { json } = await this.#transport.call(route(this.name, "GET", "", "waiting"), terms);
+    const { waiting, delayed, running, failed, workers, oldest_wait: oldestAge } = json;
+    return { waiting, delayed, running, failed, workers, oldestAge };
   }
 
   /**
@@ -116,16 +151,22 @@ export class Queue {
    */
   failed(prefix = "", options) {
     check("prefix", prefix, STRING);
-    return this.#failed(prefix, checkOptions("Queue.failed", options));
+    const request = route(this.name, "GET", "/jobs", "jobs", { state: "failed", prefix, data: true });
+    const failedJob = (/** @type {unknown} */ members) => new FailedJob(this.#transport, this.name, members);
+    return this.#transport.items(request, (page) => page.jobs.map(failedJob), checkOptions("Queue.failed", options));
   }
 
-  /** @param {string} prefix @param {CallOptions} options */
-  async *#failed(prefix, options) {
-    for await (const entry of this.#client.list(this.#layout.failed + prefix, options)) {
-      const id = entry.key.slice(this.#layout.failed.length);
-      const record = await this.#client.get(this.#layout.jobs + id, options);
-      if (record) yield new FailedJob(this.#store, id, entry, record);
-    }
+  /**
+   * Deletes this job in any state, and returns whether it existed. It loses its lease, and its reply is stopped.
+   * @param {string} id @param {CallOptions} [options]
+   */
+  async cancel(id, options) {
+    const terms = checkOptions("Queue.cancel", options);
+    const job = (await this.#transport.find(route(this.name, "GET", `/jobs/${segment(id)}`, "state"), terms))?.json;
+    const deletion = route(this.name, "DELETE", `/jobs/${segment(id)}`, "cancelled");
+    const isCancelled = Boolean(job && (await this.#transport.write(deletion, terms)).json.cancelled);
+    if (isCancelled && job.reply) await new QueuedReply(this.#transport, this.name, job).cancel();
+    return isCancelled;
   }
 
   /**
@@ -136,9 +177,25 @@ export class Queue {
   async remove(prefix, options) {
     check("prefix", prefix, STRING);
     const { wait, ...terms } = checkOptions("Queue.remove", options);
-    if (!prefix) throw new RangeError("prefix must not be empty");
-    return await this.#store.remove(prefix, Number(wait ?? 60), terms);
+    checkRange(prefix, "prefix must not be empty");
+    let count = 0;
+    for (let page = { more: true, cancelled: 0 }; page.more; count += page.cancelled) {
+      page = (await this.#transport.write(route(this.name, "DELETE", "/jobs", "cancelled", { prefix }), terms)).json;
+    }
+    const running = route(this.name, "GET", "/jobs", "jobs", { state: "running", prefix });
+    const cancelled = (/** @type {{ jobs: any[] }} */ page) => page.jobs.filter((job) => job.cancelled);
+    for (const deadline = new Deadline(Number(wait ?? 60));; await sleep(0.1)) {
+      const { value: job } = await this.#transport.items(running, cancelled, terms).next();
+      if (!job) return count;
+      const problem = `the jobs ${prefix}* are removed, but the handler of ${job.id} is still running`;
+      if (!deadline.left) throw new Conflict(`queue ${this.name}: ${problem}. Call it again, or stop its worker.`);
+    }
   }
 }
 
 takeNoOptions(FailedJob, ["retry", "delete"], { isWrite: true, neverCreates: true });
+
+/** @param {string} queue @param {string} method @param {string} rest @param {string} member One of the response. */
+function route(queue, method, rest, member, query = {}) {
+  return { subject: `queue ${queue}`, method, path: `/v1/queues/${segment(queue)}${rest}`, query, expects: [member] };
+}

@@ -1,7 +1,6 @@
 // Decides whether a failed reply may open again. The record of a failure is that of Python's `reply_failure.py`.
 
 import { stringify } from "./json.js";
-import { Layout } from "./queue-layout.js";
 import { pointerLogOf, pointerOf } from "./reply-log.js";
 import { outcomeOf } from "./reply-outcomes.js";
 import { infoOf } from "./summary.js";
@@ -105,7 +104,7 @@ export class Failure {
    * @param {SessionInfo | null} failed @returns {Promise<Integer>}
    */
   async #since(failed) {
-    return (failed ?? await this.#reply.findKey(new Layout(this.#job.queue).jobs + this.#job.id))?.revision ?? 0;
+    return (failed ?? await this.#reply.findKey(`queues/${this.#job.queue}/jobs/${this.#job.id}`))?.revision ?? 0;
   }
 
   /** @param {Integer} since @returns {Promise<SessionInfo[]>} */

@@ -9,7 +9,6 @@ import { encodeEntry } from "./entries.js";
 import { Forbidden, InvalidRequest, LogClosed, LogHasWriter, ReplyError } from "./errors.js";
 import { nextHolder } from "./lease.js";
 import { partialEntry, settling, waitingCount, waitingOf } from "./pending.js";
-import { Layout } from "./queue-layout.js";
 import { closeReason, isUnattended, messageOf, outcomeOf, timeoutOf } from "./reply-outcomes.js";
 import { segment } from "./wire.js";
 
@@ -95,9 +94,9 @@ export class ReplyLog {
   async hasQueuedJob(info) {
     const job = info.state?.job;
     if (!job) return false;
-    const { jobs, failed } = new Layout(job.queue);
+    const find = (/** @type {string} */ kind) => this.findKey(`queues/${job.queue}/${kind}/${job.id}`);
     try {
-      return Boolean(await this.findKey(jobs + job.id)) && !await this.findKey(failed + job.id);
+      return Boolean(await find("jobs")) && !await find("failed");
     } catch (error) {
       if (error instanceof Forbidden) return true;
       throw error;

@@ -34,7 +34,7 @@ export class Start {
 
   /**
    * @param {Question} question @param {Record<string, unknown>} state @param {number} ttl
-   * @param {Integer | "*" | undefined} guard @param {import("./queue-layout.js").NewJob | null} [job]
+   * @param {Integer | "*" | undefined} guard @param {import("./queue.js").NewJob | null} [job]
    */
   async run(question, state, ttl, guard, job) {
     /** @type {import("./entries.js").Changes} */
@@ -49,7 +49,7 @@ export class Start {
         framework: !this.#reply.storesMessage,
       };
       question = { ...question, keys: [...question.keys ?? [], ...job._writes(id, link)] };
-      queued = { set: { job: { queue: job._layout.name, id }, log_ttl: ttl }, ttl: Math.max(ttl, QUEUED_TTL) };
+      queued = { set: { job: { queue: job._queue, id }, log_ttl: ttl }, ttl: Math.max(ttl, QUEUED_TTL) };
       ttl = Math.max(ttl, QUEUED_TTL);
     }
     let hasLog = false;

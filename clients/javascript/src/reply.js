@@ -18,7 +18,7 @@ import { forwardAbort } from "./time.js";
 /** @typedef {import("./entries.js").Changes & { append?: (import("./entries.js").NewEntry | object)[] }} Question */
 /**
  * @typedef {Question & import("./session.js").Guard & { ifExists?: boolean, keepPartial?: boolean, timeout?: number,
- *   logTtl?: number, job?: import("./queue-layout.js").NewJob | null }} StartOptions
+ *   logTtl?: number, job?: import("./queue.js").NewJob | null }} StartOptions
  */
 /**
  * @typedef {object} JobOptions

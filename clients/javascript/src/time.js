@@ -1,9 +1,11 @@
 // Deadlines and pauses, in seconds.
 
 /** A timer that is late by more than this shows that the event loop was blocked. */
-const JITTER_SECONDS = 0.05;
+export const JITTER_SECONDS = 0.05;
 /** A watchdog counts its time in this many ticks, so one pause of the event loop costs at most one of them. */
 const WATCHDOG_TICKS = 10;
+/** A longer timer would fire at once. */
+export const LONGEST_TIMER_SECONDS = 2 ** 31 / 1000 - 1;
 
 /** A moment that comes even while the machine sleeps, or its time of day is set back. */
 export class Deadline {
@@ -70,6 +72,12 @@ export function sleep(seconds, signal) {
     }
   });
 }
+
+/**
+ * Runs the action in a task of its own, after the promises that are ready.
+ * @type {(action: (value?: any) => void) => unknown}
+ */
+export const soon = Reflect.get(globalThis, "setImmediate") ?? ((action) => setTimeout(action));
 
 /** A repeating timer that measures how long the event loop was blocked. */
 export class Ticker {

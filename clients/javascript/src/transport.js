@@ -87,7 +87,7 @@ export class Transport {
 
   /**
    * Null if raftd reports that there is no such thing.
-   * @param {Request & Required<Pick<Request, "about">>} request @param {CallOptions} [options]
+   * @param {Request} request @param {CallOptions} [options]
    */
   async find(request, options) {
     const answer = await this.call({ ...request, accepts: ({ status }) => status === 404 }, options);
@@ -218,7 +218,7 @@ export class Transport {
         const problems = [...misdirected.values()].join(" ");
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
-      if (answer && !isRetried(answer)) {
+      if (answer && (!isRetried(answer) || request.accepts?.(answer))) {
         node.succeeded();
         if (answer.status < 300 || request.accepts?.(answer)) return answer;
         outcomeUnknown ||= mayHaveWritten;

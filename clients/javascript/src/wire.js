@@ -75,6 +75,12 @@ export function copyOf(value) {
   return bytes.slice();
 }
 
+/**
+ * The members of a request with this JSON text.
+ * @param {string} text
+ */
+export const jsonBody = (text) => ({ body: copyOf(text), headers: { "Content-Type": "application/json" } });
+
 /** @param {Uint8Array} bytes */
 export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 /** @param {string} text */

@@ -3,39 +3,18 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import process from "node:process";
 import { test } from "node:test";
-import { Client, Conflict, InvalidRequest, LeaseLost, ReplyError, Unavailable } from "raftd";
-import { startCluster, take, until } from "./cluster.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, Conflict, InvalidRequest, LeaseLost, ReplyEnded, ReplyError, RetryAfter, Unavailable } from "raftd";
+import { pass, proxy, serve, startCluster, take, until } from "./cluster.js";
+import { LONG, runAll, warnings, working } from "./workers.js";
 
-const LONG = 600;
 const { urls } = await startCluster();
 const client = new Client(...urls, { timeout: 50 });
 const newQueue = () => client.queue(randomUUID());
 const keysOf = async (queue, prefix = "") =>
   (await take(client.list(`queues/${queue.name}/${prefix}`))).map(({ key }) => key);
-process.removeAllListeners("warning");
-
-/** Runs a worker until the action ends. */
-async function working(queue, handler, options, action) {
-  const stop = new AbortController();
-  const worker = queue.work(handler, { leaseTtl: LONG, backoff: 0, grace: 0, ...options, signal: stop.signal });
-  try {
-    await Promise.race([worker, action()]);
-  } finally {
-    stop.abort();
-    await worker;
-  }
-}
-
-/** Works until only failed jobs are left. Returns the attempts. */
-async function runAll(queue, action = () => {}, options = {}) {
-  const jobs = [];
-  const count = async (state) => (await take(client.list(`queues/${queue.name}/${state}/`), 10)).length;
-  const isDrained = async () => await count("failed") === await count("jobs");
-  await working(queue, (job) => (jobs.push(job), action(job)), { grace: LONG, ...options }, () => until(isDrained));
-  return jobs;
-}
+const reasonsOf = async (queue) => (await take(queue.failed())).map(({ reason }) => reason);
 
 test("jobs run once, oldest first, and leave nothing", async () => {
   const queue = newQueue();
@@ -46,17 +25,67 @@ test("jobs run once, oldest first, and leave nothing", async () => {
   assert.equal((await queue.stats()).waiting, ids.length);
   const jobs = await runAll(queue, undefined, { concurrency: 1 });
   assert.deepEqual(jobs.map(({ id, data, attempt }) => [id, data.big, attempt]), ids.map((id) => [id, 2n ** 70n, 1]));
-  assert.throws(() => jobs[0].lease, LeaseLost);
+  assert.throws(() => jobs[0].lease.check(), LeaseLost);
+  assert.equal(jobs[0].signal.aborted, false);
   assert.deepEqual([await keysOf(queue), await take(client.holders(`queues/${queue.name}/`))], [[], []]);
   assert.deepEqual(await queue.stats(), { waiting: 0, delayed: 0, running: 0, failed: 0, workers: 0, oldestAge: null });
 });
 
-test("a backlog larger than a page runs in order", async () => {
+test("any JSON value arrives unchanged", async () => {
   const queue = newQueue();
-  await Promise.all(Array.from({ length: 600 }, (_, number) => queue.add(number, { id: `j${number}` })));
-  const jobs = await runAll(queue);
-  assert.equal(new Set(jobs.map(({ id }) => id)).size, 600);
-  assert.ok(jobs.every(({ data }, place) => Math.abs(data - place) < 200));
+  const deep = Array.from({ length: 200 }).reduce((inner) => [inner], 0);
+  const values = [null, "\ud800\0NaN", deep, 1e300, -(2n ** 70n), 0.1, { "": {} }, "x".repeat(2 ** 20 - 20)];
+  for (const value of values) await queue.add(value);
+  assert.deepEqual((await runAll(queue, undefined, { concurrency: 1 })).map(({ data }) => data), values);
+});
+
+test("a backlog runs in order, within the concurrency, and several jobs share a request", async () => {
+  const queue = newQueue();
+  const jobs = Array.from({ length: 1000 }, (_, number) => ({ id: `${number}`.padStart(4, "0"), data: number }));
+  const headers = { "Content-Type": "application/json" };
+  await fetch(`${urls[0]}/v1/queues/${queue.name}/jobs`, { method: "POST", headers, body: JSON.stringify({ jobs }) });
+  let writes = 0;
+  const url = await proxy(urls[0], (...all) => (writes += "idempotency-key" in all[0].headers, pass(...all)));
+  const running = new Set();
+  let most = 0;
+  const attempts = await runAll(new Client(url, { timeout: 50 }).queue(queue.name), async (job) => {
+    most = Math.max(most, running.add(job).size);
+    if (job.data < 32) await until(() => most >= 16);
+    running.delete(job);
+  });
+  assert.deepEqual(attempts.map(({ data }) => data).sort((a, b) => a - b), jobs.map(({ data }) => data));
+  assert.deepEqual([most, attempts[0].data < 16, attempts.at(-1).data > 500], [16, true, true]);
+  assert.ok(writes < 400, `${writes} writes`);
+});
+
+test("an idle worker writes nothing", async () => {
+  const keys = [];
+  const url = await proxy(urls[0], (...all) => keys.push(all[0].headers["idempotency-key"]) && pass(...all));
+  const { revision } = await client.transaction([], []);
+  await working(new Client(url).queue("idle"), () => {}, {}, () => until(() => keys.length > 0));
+  assert.deepEqual([keys, (await client.transaction([], [])).revision], [[undefined], revision + 1]);
+});
+
+test("the jobs of a claim whose response is lost use no attempt", async () => {
+  const queue = newQueue();
+  await queue.add(null);
+  let losses = 2;
+  const url = await proxy(urls[0], (request, response, answer) => {
+    if (request.headers["idempotency-key"] && losses-- > 0) response.destroy();
+    else pass(request, response, answer);
+  });
+  const jobs = await runAll(new Client(url, { timeout: 50 }).queue(queue.name));
+  assert.deepEqual(jobs.map(({ attempt }) => attempt), [1]);
+});
+
+test("a worker waits for the cluster's upgrade, and says so once", async () => {
+  let requests = 0;
+  const url = await serve((_, response) => {
+    requests++;
+    response.writeHead(503).end('{"error": "finish the upgrade", "code": "upgrade_pending"}');
+  });
+  await working(new Client(url).queue("held"), () => {}, {}, () => until(() => requests > 2));
+  assert.equal(warnings.filter((line) => line.includes("queue held: finish the upgrade")).length, 1);
 });
 
 test("bad input changes nothing", async () => {
@@ -66,9 +95,13 @@ test("bad input changes nothing", async () => {
     ...[-1, NaN, Infinity, "1"].map((delay) => () => queue.add(1, { delay })),
     ...[NaN, undefined, new Map(), "x".repeat(2 ** 20)].map((data) => () => queue.add(data)),
     ...["", "a/b", null].map((name) => () => client.queue(name)),
-    ...[{ concurrency: 0 }, { attempts: 1.5 }, { leaseTtl: 1e6 }].map((options) => () => queue.work(() => {}, options)),
+    ...[{ concurrency: 0 }, { attempts: 1.5 }, { leaseTtl: 1e6 }, { timeout: 0 }].map((options) => () =>
+      queue.work(() => {}, options)
+    ),
     () => queue.add(1, { ifRevision: 0 }),
     () => queue.remove(""),
+    () => queue.cancel(""),
+    ...[-1, NaN, null, "soon"].map((seconds) => () => new RetryAfter(seconds)),
     () => client.session(queue.name).reply("r").start({ job: queue.job(1), logTtl: 0.5 }),
   ];
   const isRejection = (error) => [TypeError, RangeError, InvalidRequest].some((kind) => error instanceof kind);
@@ -90,8 +123,8 @@ test("failed and damaged jobs are set aside, and can be retried, deleted or repl
     ["again", 2, "TypeError: no"],
     ["final", 1, "ReplyError: No credit"],
     ["odd", 2, "a value without a description was thrown"],
-    [null, 0, "the job cannot be decoded"],
     [null, 1, "the job cannot be decoded"],
+    [null, 2, "the job cannot be decoded"],
   ]);
   const [again, final, odd, torn] = failed;
   assert.ok(
@@ -101,12 +134,114 @@ test("failed and damaged jobs are set aside, and can be retried, deleted or repl
   assert.deepEqual((await runAll(queue)).map(({ data, attempt }) => `${data} ${attempt}`).sort(), ["again 1", "new 1"]);
 });
 
-test("an outage in a handler uses no attempt", async () => {
+test("an error means the same as a cause, or in an AggregateError", async () => {
+  const wrappers = [
+    (error) => new Error("wrapped", { cause: error }),
+    (error) => new AggregateError([error], "all have failed"),
+    (error) => new AggregateError([new ReplyEnded("stopped"), error]),
+  ];
+  const shapes = [[], ...wrappers.flatMap((outer) => [[outer], ...wrappers.map((inner) => [inner, outer])])];
   const queue = newQueue();
-  const errors = [new Error("wrapped", { cause: new Unavailable("no node") })];
-  await queue.add(null);
-  const jobs = await runAll(queue, () => errors.length > 0 && Promise.reject(errors.pop()), { attempts: 1 });
-  assert.deepEqual(jobs.map(({ attempt }) => attempt), [1, 1]);
+  /** The error, and the attempts that follow it. */
+  const kinds = {
+    ended: [() => new ReplyEnded("stopped"), []],
+    final: [() => new ReplyError("No credit", { cause: new Unavailable("no node") }), []],
+    outage: [() => new Unavailable("no node"), [1]],
+    bug: [() => new DOMException("customer_number", "AbortError"), [2]],
+    delayed: [() => new RetryAfter(0), [2]],
+  };
+  for (const kind in kinds) for (const shape in shapes) await queue.add([kind, shape], { id: `${kind} ${shape}` });
+  const seen = new Set();
+  const jobs = await runAll(queue, ({ id, data: [kind, shape] }) => {
+    if (seen.has(id) && kind !== "bug") return;
+    seen.add(id);
+    throw shapes[shape].reduce((error, wrap) => wrap(error), kinds[kind][0]());
+  }, { attempts: 2 });
+  for (const id of seen) {
+    const attempts = jobs.filter((job) => job.id === id).map(({ attempt }) => attempt);
+    assert.deepEqual(attempts, [1, ...kinds[id.split(" ")[0]][1]], id);
+  }
+  const failed = await take(queue.failed());
+  assert.equal(failed.length, 2 * shapes.length);
+  for (const { id, reason } of failed) assert.match(reason, id.startsWith("bug") ? /customer_number/ : /No credit/);
+});
+
+test("a handler can name its delay", async () => {
+  const queue = newQueue();
+  await queue.add(null, { id: "limited" });
+  const handle = () => Promise.reject(new RetryAfter(`${LONG}`, "rate limit"));
+  await working(queue, handle, {}, () => until(async () => (await queue.stats()).delayed));
+  const { age, failures, reason } = await (await fetch(`${urls[0]}/v1/queues/${queue.name}/jobs/limited`)).json();
+  assert.deepEqual([Math.round(-age / LONG), failures, reason], [1, 1, "RetryAfter: rate limit"]);
+});
+
+test("an attempt beyond its time limit fails, and is fenced", async () => {
+  const queue = newQueue();
+  const handlers = {
+    hung: () => new Promise(() => {}),
+    obedient: (job) => once(job.signal, "abort"),
+    late: () => sleep(300),
+  };
+  for (const id in handlers) await queue.add(null, { id });
+  const jobs = await runAll(queue, (job) => handlers[job.id](job), { concurrency: 1, attempts: 1, timeout: 0.05 });
+  const reason = "TimeoutError: the attempt exceeded its time limit of 0.05 s";
+  assert.deepEqual(await reasonsOf(queue), [reason, reason, reason]);
+  for (const { signal, lease } of jobs) {
+    assert.equal(signal.reason.cause.name, "TimeoutError");
+    await assert.rejects(client.put("late", "", { lease: lease.claim }), LeaseLost);
+  }
+});
+
+test("a job can be replaced, also by itself", async () => {
+  const queue = newQueue();
+  await queue.add("never", { id: "tick", delay: LONG });
+  assert.equal(await queue.add(1, { id: "tick", replace: true }), true);
+  const events = [];
+  await runAll(queue, async ({ id, data, lease }) => {
+    events.push(data);
+    if (data < 3) await queue.add(data + 1, { id, replace: true, lease: lease.ending });
+    await client.put("tick", "", { lease });
+    events.push(data);
+  });
+  assert.deepEqual(events, [1, 1, 2, 2, 3, 3]);
+});
+
+test("cancel deletes exactly one job, in any state", async () => {
+  const queue = newQueue();
+  const reply = client.session(queue.name).reply("r");
+  for (const id of ["failed", "running"]) await queue.add(null, { id });
+  await reply.start({ job: queue.job(null, { id: "a", delay: LONG }) });
+  await queue.add(null, { id: "ab", delay: LONG });
+  let running;
+  const handle = (job) =>
+    job.id === "failed" ? Promise.reject(new ReplyError()) : once((running = job).signal, "abort");
+  await working(queue, handle, { leaseTtl: 6 }, async () => {
+    await until(async () => running && (await queue.stats()).failed);
+    for (const id of ["failed", "running", "a"]) assert.equal(await queue.cancel(id), true, id);
+    await until(async () => running.signal.aborted && !(await queue.stats()).running);
+  });
+  assert.deepEqual([await queue.cancel("a"), await keysOf(queue, "jobs/")], [false, [`queues/${queue.name}/jobs/ab`]]);
+  assert.equal((await reply.read()).status, "stopped");
+});
+
+test("a stop hands back the jobs that have not finished, even if their handlers return", async () => {
+  const queue = newQueue();
+  const handlers = { hung: () => new Promise(() => {}), obedient: (job) => once(job.signal, "abort") };
+  for (const id in handlers) await queue.add(null, { id });
+  let started = 0;
+  await working(queue, (job) => (started++, handlers[job.id](job)), {}, () => until(() => started === 2));
+  assert.deepEqual((await runAll(queue)).map(({ attempt }) => attempt), [1, 1]);
+});
+
+test("ids and reasons cannot forge a line of the log", async () => {
+  const queue = newQueue();
+  const text = "ada\x1b[2J\nERROR forged\r\x9b\u2028\u202e";
+  await queue.add(null, { id: text });
+  await runAll(queue, () => Promise.reject(new Error(`${text}\ud800`.repeat(50))), { attempts: 1 });
+  const lines = warnings.filter((line) => line.includes(queue.name));
+  assert.equal(lines.length, 2);
+  for (const line of lines) assert.doesNotMatch(line.replaceAll("\n    at ", ""), /[\p{Cc}\u2028\u202e]/u);
+  assert.equal((await take(queue.failed()))[0].id, text);
 });
 
 test("removal erases a user, and waits for the handlers", async () => {

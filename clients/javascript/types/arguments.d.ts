@@ -8,6 +8,8 @@ export function typeName(value: unknown): string;
  * @param {string} name @param {unknown} value @param {Type} type
  */
 export function check(name: string, value: unknown, [accepted, test]: Type): void;
+/** @param {unknown} isValid @param {string} message Of the RangeError. */
+export function checkRange(isValid: unknown, message: string): void;
 /**
  * The revision that a write to a log requires.
  * @param {import("./session.js").Guard & { ifExists?: boolean }} options
@@ -20,15 +22,22 @@ export function guardOf(options: import("./session.js").Guard & {
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options: any, advice: string, ...names: string[]): void;
+/** @typedef {[accepted: string, test: (value: any) => boolean]} Type */
+/** Of a job. It keeps the due time within 16 digits of microseconds. */
+export const MAX_DELAY_SECONDS: 1000000000;
 export function isObject(value: unknown): boolean;
 /** @type {Type} */
 export const TEXT: Type;
+/** @type {Type} */
+export const STRING: Type;
 /** @type {Type} */
 export const INDEX: Type;
 /** @type {Type} */
 export const SECONDS: Type;
 /** @type {Type} */
 export const JSON_SECONDS: Type;
+/** @type {(least: number, most: number) => Type} */
+export const within: (least: number, most: number) => Type;
 /** @type {Type} */
 export const PREFIX: Type;
 export const OPTIONAL_PREFIX: Type;

@@ -133,9 +133,31 @@ export const CALLS: {
         names: string[];
         isWrite: boolean;
     };
-    "Queue.work": Call;
+    "Queue.work": {
+        types: {
+            leaseTtl: import("./arguments.js").Type;
+            timeout: import("./arguments.js").Type;
+        };
+        /**
+         * The options that it reads. `ifRevision` includes its other name, `expectedRevision`.
+         */
+        names: string[];
+        /**
+         * Only a read accepts a `lease` or `idempotencyKey` that is not in `names`.
+         */
+        isWrite?: boolean | undefined;
+        /**
+         * It does nothing to an absent target, so it honours `ifExists` without reading it.
+         */
+        neverCreates?: boolean | undefined;
+        /**
+         * What to use instead of a rejected condition. By default, its own conditions.
+         */
+        advice?: string | undefined;
+    };
     "Queue.stats": Call;
     "Queue.failed": Call;
+    "Queue.cancel": Call;
     "Queue.remove": Call;
     "new RaftdSessionStore": {
         names: string[];

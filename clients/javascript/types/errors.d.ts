@@ -90,6 +90,12 @@ export class ReplyEnded extends RaftdError {
 /** Throw it in the job of a reply to give readers its message as the reason. Of other errors they get the name. */
 export class ReplyError extends Error {
 }
+/** Throw it in a job's handler to name the delay of the next attempt. It counts as a failure. */
+export class RetryAfter extends Error {
+    /** @param {number | string} seconds Also as in a `Retry-After` header. @param {string} [message] */
+    constructor(seconds: number | string, message?: string | undefined);
+    seconds: number;
+}
 /** The writer's lease ended before it closed the log. A successor may still continue it. */
 export class WriterLost extends RaftdError {
 }

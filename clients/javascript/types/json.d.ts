@@ -28,4 +28,5 @@ export function encode(document: unknown): {
     values: number;
     isStrict: boolean;
 };
+export function isJson(text: string): boolean;
 export function isWellFormed(text: string): boolean;

@@ -6,18 +6,25 @@ export function nextHolder(transport: Transport, name: string, options: Waiting 
 }): Promise<Holder | null>;
 /** @param {any} members @returns {Holder} */
 export function holderOf({ name, owner, value, token, ttl }: any): Holder;
+export namespace BLOCKING {
+    const lane: null;
+    const isBlocking: boolean;
+    const timeLimit: number;
+}
 /** A lock with a TTL, held by one client at a time. It is renewed until it is released or lost. */
 export class Lease {
-    /**
-     * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
-     * @param {AbortSignal} [releaseOn]
-     */
-    constructor(transport: Transport, name: string, token: Integer, deadline: Deadline, releaseOn?: AbortSignal | undefined);
+    /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
+    constructor(transport: Transport, name: string, token: Integer, deadline: Deadline);
     name: string;
     /** The fencing token. It increases with each grant, so another service can reject a former holder. */
     token: import("./wire.js").Integer;
     /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     claim: string;
+    /**
+     * Not part of the public API. Starts the renewals.
+     * @param {AbortSignal} [releaseOn]
+     */
+    _start(releaseOn?: AbortSignal | undefined): Lease;
     /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
     get signal(): AbortSignal;
     /** False once the lease is lost or released. */
@@ -41,9 +48,15 @@ export class Lease {
      * @param {unknown} [cause]
      */
     _lose(cause?: unknown): void;
+    /**
+     * Not part of the public API.
+     * @param {Deadline} deadline
+     */
+    _extend(deadline: Deadline): void;
     [Symbol.asyncDispose](): Promise<void>;
     #private;
 }
+export function tickOf(ttl: number): number;
 export type Transport = import("./transport.js").Transport;
 export type Integer = import("./wire.js").Integer;
 export type Holder = {

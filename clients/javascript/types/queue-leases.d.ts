@@ -1,24 +1,15 @@
-/** @typedef {import("./lease.js").Lease} Lease */
-export class LeasePool {
-    /** @param {import("./transport.js").Transport} transport @param {string} prefix @param {number} ttl */
-    constructor(transport: import("./transport.js").Transport, prefix: string, ttl: number);
-    get hasSpare(): boolean;
-    /** Each lease has a new name, so one whose grant was not received only expires. */
-    acquire(): Promise<import("./lease.js").Lease>;
-    /**
-     * A lease with a higher fencing token.
-     * @param {import("./wire.js").Integer} afterToken
-     */
-    take(afterToken: import("./wire.js").Integer): Promise<import("./lease.js").Lease>;
-    /** @param {Lease} lease */
-    giveBack(lease: Lease): void;
-    /**
-     * Stops renewing it.
-     * @param {Lease} lease
-     */
-    drop(lease: Lease): void;
-    /** @param {boolean} releases A lease that is not released expires. */
-    close(releases: boolean): Promise<void>;
+export class Renewals {
+    /** @param {import("./queue-worker.js").Context} context */
+    constructor(context: import("./queue-worker.js").Context);
+    /** @type {Set<import("./queue-attempt.js").Attempt>} */
+    held: Set<import("./queue-attempt.js").Attempt>;
+    /** Whether a lease had less than two thirds of its TTL left at the last tick. */
+    isBehind: boolean;
+    /** Runs for one TTL after a lease has missed its renewals. */
+    lapse: Deadline;
+    /** Ticks if that is overdue: several handlers can block the event loop before a timer gets its turn. */
+    catchUp(): void;
+    tick(): void;
     #private;
 }
-export type Lease = import("./lease.js").Lease;
+import { Deadline } from "./time.js";

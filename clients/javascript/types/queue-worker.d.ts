@@ -1,11 +1,16 @@
 export class Worker {
-    /**
-     * @param {import("./transport.js").Transport} transport @param {import("./client.js").Client} client
-     * @param {import("./queue-layout.js").Layout} layout @param {string} name
-     * @param {Omit<import("./queue-runner.js").Context, "leases" | "scheduler">} parts
-     */
-    constructor(transport: import("./transport.js").Transport, client: import("./client.js").Client, layout: import("./queue-layout.js").Layout, name: string, parts: Omit<import("./queue-runner.js").Context, "leases" | "scheduler">);
+    /** @param {Context} context */
+    constructor(context: Context);
     /** @param {AbortSignal} [signal] */
     work(signal?: AbortSignal | undefined): Promise<void>;
     #private;
 }
+export type JobOutcome = import("./queue-attempt.js").JobOutcome;
+export type Context = Required<Omit<import("./queue.js").WorkOptions, "signal">> & {
+    handler: (job: any) => unknown;
+    worker: string;
+    transport: import("./transport.js").Transport;
+    claim: import("./transport.js").Request;
+    queue: import("./queue.js").Queue;
+    closing: AbortController;
+};

@@ -1,19 +1,26 @@
-/** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** @typedef {import("./wire.js").KeyValue} KeyValue */
-/** @typedef {{ id?: string, delay?: number }} NewJobOptions */
-/**
- * @typedef {object} WorkOptions
- * @property {number} [concurrency] 16 by default.
- * @property {number} [attempts] A job is set aside after so many failures: 5 by default.
- * @property {number} [leaseTtl] If this worker dies, others take its jobs after this time: 10 by default.
- * @property {number} [backoff] The delay of the first retry, which doubles each time: 1 by default.
- * @property {number} [grace] How long jobs may continue after `signal`: 8 by default. The rest are handed back.
- * @property {AbortSignal} [signal] Stops the worker.
- */
+/** What `Queue.job` returns. Pass it as the option `job` of a reply's `start`. */
+export class NewJob {
+    /** @param {string} queue @param {unknown} data @param {NewJobOptions} options */
+    constructor(queue: string, data: unknown, { id, delay }: NewJobOptions);
+    _queue: string;
+    _id: string | undefined;
+    _text: string;
+    _delay: number;
+    /** @param {string} id @param {object} reply Its link, as in docs/reference/jobs.md. */
+    _writes(id: string, reply: object): ({
+        put: string;
+        value: string;
+        delete?: undefined;
+    } | {
+        delete: string;
+        put?: undefined;
+        value?: undefined;
+    })[];
+}
 /** A job that was set aside. It stays until it is retried, deleted, or replaced by a new job with its id. */
 export class FailedJob {
-    /** @param {JobStore} store @param {string} id @param {KeyValue} entry @param {KeyValue} record */
-    constructor(store: JobStore, id: string, entry: KeyValue, record: KeyValue);
+    /** @param {import("./transport.js").Transport} transport @param {string} queue @param {any} members */
+    constructor(transport: import("./transport.js").Transport, queue: string, { id, data, reason, failures, deaths, time, revision }: any);
     id: string;
     /** Null if the job cannot be decoded. */
     data: any;
@@ -28,15 +35,18 @@ export class FailedJob {
 }
 /** Jobs that workers run at least once, roughly oldest first. A job can run again after a crash. */
 export class Queue {
-    /** @param {import("./transport.js").Transport} transport @param {import("./client.js").Client} client @param {string} name */
-    constructor(transport: import("./transport.js").Transport, client: import("./client.js").Client, name: string);
+    /** @param {import("./transport.js").Transport} transport @param {string} name */
+    constructor(transport: import("./transport.js").Transport, name: string);
     name: string;
     /**
      * Queues a job with JSON `data`, which is due after `delay`. `id` is random by default. Returns false, and stores
-     * nothing, if a job with this id is waiting, delayed or running.
-     * @param {unknown} data @param {NewJobOptions & Omit<import("./transport.js").WriteOptions, "idempotencyKey">} [options]
+     * nothing, if a job with this id is waiting, delayed or running. With `replace` it takes that job's place, and starts
+     * only after a running attempt has ended. So a job can schedule its own next run.
+     * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./session.js").RetriedOptions} [options]
      */
-    add(data: unknown, options?: (NewJobOptions & Omit<import("./transport.js").WriteOptions, "idempotencyKey">) | undefined): Promise<boolean>;
+    add(data: unknown, options?: (NewJobOptions & {
+        replace?: boolean | undefined;
+    } & import("./session.js").RetriedOptions) | undefined): Promise<boolean>;
     /**
      * Describes a job that a reply queues in the write that starts it. `id` is the reply's `name` by default, which begins
      * with that of its conversation. The job replaces another with its id.
@@ -47,19 +57,21 @@ export class Queue {
      * Calls `handler` for up to `concurrency` jobs at a time, until `signal` aborts. A job is done when its handler returns
      * or throws ReplyEnded. After another error it is retried, and finally set aside; after ReplyError at once.
      * It outlasts outages, but throws if the cluster rejects its token or settings at the start.
-     * @param {(job: import("./queue-runner.js").Job) => unknown} handler @param {WorkOptions} [options]
+     * @param {(job: import("./queue-attempt.js").Job) => unknown} handler @param {WorkOptions} [options]
      */
-    work(handler: (job: import("./queue-runner.js").Job) => unknown, options?: WorkOptions | undefined): Promise<void>;
-    /**
-     * Counts the jobs, with one request for each 1,000.
-     * @param {CallOptions} [options]
-     */
-    stats(options?: import("./transport.js").CallOptions | undefined): Promise<import("./queue-store.js").QueueStats>;
+    work(handler: (job: import("./queue-attempt.js").Job) => unknown, options?: WorkOptions | undefined): Promise<void>;
+    /** @param {CallOptions} [options] @returns {Promise<QueueStats>} */
+    stats(options?: import("./transport.js").CallOptions | undefined): Promise<QueueStats>;
     /**
      * The jobs that were set aside and whose id has this prefix.
      * @param {CallOptions} [options] @returns {AsyncGenerator<FailedJob, void>}
      */
     failed(prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<FailedJob, void>;
+    /**
+     * Deletes this job in any state, and returns whether it existed. It loses its lease, and its reply is stopped.
+     * @param {string} id @param {CallOptions} [options]
+     */
+    cancel(id: string, options?: import("./transport.js").CallOptions | undefined): Promise<boolean>;
     /**
      * Deletes the jobs whose id has this prefix, which must not be empty, and returns their number. Running jobs lose their
      * leases, and it waits for their handlers to end. Throws Conflict if one still runs after `wait`, 60 by default.
@@ -71,7 +83,6 @@ export class Queue {
     #private;
 }
 export type CallOptions = import("./transport.js").CallOptions;
-export type KeyValue = import("./wire.js").KeyValue;
 export type NewJobOptions = {
     id?: string;
     delay?: number;
@@ -82,9 +93,13 @@ export type WorkOptions = {
      */
     concurrency?: number | undefined;
     /**
-     * A job is set aside after so many failures: 5 by default.
+     * A job is set aside after so many failures: 10 by default.
      */
     attempts?: number | undefined;
+    /**
+     * An attempt that takes longer fails, and its `signal` aborts. No limit by default.
+     */
+    timeout?: number | undefined;
     /**
      * If this worker dies, others take its jobs after this time: 10 by default.
      */
@@ -98,9 +113,17 @@ export type WorkOptions = {
      */
     grace?: number | undefined;
     /**
+     * Returns once no job is waiting, delayed or running.
+     */
+    untilEmpty?: boolean | undefined;
+    /**
      * Stops the worker.
      */
     signal?: AbortSignal | undefined;
 };
-import { JobStore } from "./queue-store.js";
-import { NewJob } from "./queue-layout.js";
+/**
+ * `workers` counts those that hold a job. `oldestAge` is the seconds since the oldest waiting job was due.
+ */
+export type QueueStats = Record<"waiting" | "delayed" | "running" | "failed" | "workers", number> & {
+    oldestAge: number | null;
+};

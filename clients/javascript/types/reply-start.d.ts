@@ -16,9 +16,9 @@ export class Start {
     constructor(reply: ReplyLog);
     /**
      * @param {Question} question @param {Record<string, unknown>} state @param {number} ttl
-     * @param {Integer | "*" | undefined} guard @param {import("./queue-layout.js").NewJob | null} [job]
+     * @param {Integer | "*" | undefined} guard @param {import("./queue.js").NewJob | null} [job]
      */
-    run(question: Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./queue-layout.js").NewJob | null | undefined): Promise<void>;
+    run(question: Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./queue.js").NewJob | null | undefined): Promise<void>;
     #private;
 }
 export type ReplyLog = import("./reply-log.js").ReplyLog;

@@ -107,7 +107,7 @@ export type StartOptions = Question & import("./session.js").Guard & {
     keepPartial?: boolean;
     timeout?: number;
     logTtl?: number;
-    job?: import("./queue-layout.js").NewJob | null;
+    job?: import("./queue.js").NewJob | null;
 };
 export type JobOptions = {
     /**

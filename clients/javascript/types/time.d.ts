@@ -14,6 +14,10 @@ export function forwardAbort(signal: AbortSignal | undefined, controller: AbortC
  * @param {number} seconds @param {AbortSignal} [signal] @returns {Promise<void>}
  */
 export function sleep(seconds: number, signal?: AbortSignal | undefined): Promise<void>;
+/** A timer that is late by more than this shows that the event loop was blocked. */
+export const JITTER_SECONDS: 0.05;
+/** A longer timer would fire at once. */
+export const LONGEST_TIMER_SECONDS: number;
 /** A moment that comes even while the machine sleeps, or its time of day is set back. */
 export class Deadline {
     /** @param {number} seconds From now. */
@@ -24,6 +28,11 @@ export class Deadline {
     leftWith(extension: number): number;
     #private;
 }
+/**
+ * Runs the action in a task of its own, after the promises that are ready.
+ * @type {(action: (value?: any) => void) => unknown}
+ */
+export const soon: (action: (value?: any) => void) => unknown;
 /** A repeating timer that measures how long the event loop was blocked. */
 export class Ticker {
     /** @param {number} seconds @param {(wasBlocked: boolean) => void} [onTick] */

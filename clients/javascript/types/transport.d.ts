@@ -9,9 +9,9 @@ export class Transport {
     hasTokenFunction: boolean;
     /**
      * Null if raftd reports that there is no such thing.
-     * @param {Request & Required<Pick<Request, "about">>} request @param {CallOptions} [options]
+     * @param {Request} request @param {CallOptions} [options]
      */
-    find(request: Request & Required<Pick<Request, "about">>, options?: CallOptions | undefined): Promise<Answer | null>;
+    find(request: Request, options?: CallOptions | undefined): Promise<Answer | null>;
     /**
      * The items of all pages. A page is read when it is needed.
      * @template T @param {Request} request @param {(page: any) => T[]} itemsOf @param {CallOptions} [options]

@@ -52,6 +52,12 @@ export function operationOf(operation: import("./client.js").Operation): {
 };
 /** @param {any} members @returns {KeyValue} */
 export function keyValueOf({ revision, value, value_base64, ...name }: any): KeyValue;
+export function jsonBody(text: string): {
+    body: Uint8Array;
+    headers: {
+        "Content-Type": string;
+    };
+};
 export function toHex(bytes: Uint8Array): string;
 export function fromBase64(text: string): Uint8Array;
 /**
