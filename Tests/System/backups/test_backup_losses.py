@@ -165,15 +165,13 @@ def test_a_dead_cluster_is_shown_with_its_members_and_can_be_removed(raftctl, sa
     assert len(files(tmp_path / "repo/chunks")) == 1
 
 
-@pytest.mark.parametrize(
-    ("flags", "version", "exact"), [([], 8, 9), (["--max-format=8"], 8, 8), (["--max-format=7"], 4, 4)]
-)
-def test_the_snapshot_version_tells_an_older_raftctl_whether_to_upgrade(raftctl, started_node, flags, version, exact):
-    """Release 0.5 reads only version 4, and 0.6 also version 8."""
+@pytest.mark.parametrize(("flags", "version"), [([], 10), (["--max-format=9"], 9)])
+def test_the_snapshot_version_tells_an_older_raftctl_whether_to_upgrade(raftctl, started_node, flags, version):
+    """The raftctl of the last release asks for format 9."""
     node = started_node(*flags)
-    append_step(node, "log")  # A single node raises the format of its state only on demand.
-    eventually(f"version {version}", lambda: api(node).ask("GET", "/v1/backup").body[8] == version)
-    assert raftctl("backup", "-", "--endpoints", node.url).data[8] == exact
+    assert api(node).ask("GET", "/v1/backup").body[8] == version
+    assert api(node).ask("GET", "/v1/backup", headers={"Raftd-Max-Format": "9"}).body[8] == 9
+    assert raftctl("backup", "-", "--endpoints", node.url).data[8] == version
     future = bytearray(api(node).ask("GET", "/v1/backup").body)
     future[8] = 99
     assert "upgrade this binary" in raftctl("verify", "-", stdin=future, status=1).errors

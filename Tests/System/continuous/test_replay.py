@@ -212,12 +212,9 @@ def test_a_backup_file_continues_with_the_log_of_the_cluster(raftctl, data, node
 
 
 @pytest.mark.nightly(job="continuous")
-def test_a_file_from_curl_is_never_replayed_to_a_wrong_state(raftctl, data, node):
-    # The file omits the record of continuous backup, which older releases cannot read.
+def test_a_file_from_curl_is_replayed(raftctl, data, node):
     raftctl.follow()
     wait_restorable(node, data.put("key", "old"))
     (raftctl.folder / "file").write_bytes(node.get("/v1/backup").body)
     data.put("key", "new")
-    errors = raftctl("export", "--from=file", "--live", status=1).errors
-    assert "curl" in errors
-    assert raftctl.contents("--from=file", "--live", "--revision", last_restorable(errors)) == {"kv/key": "old"}
+    assert raftctl.contents("--from=file", "--live") == {"kv/key": "new"}

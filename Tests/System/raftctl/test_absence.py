@@ -28,7 +28,7 @@ def test_only_real_absence_has_the_header(member):
         for port, target in [(caller, "/mcp/v1/kv/a"), (caller, "/v1/v1/kv/a"), (peer(member), "/v1/kv/a")]:
             answer = port.ask(method, target)
             assert (answer.status, answer.headers.get("raftd-absent")) == (404, None), target
-    assert caller.ask("GET", "/v1/v1/kv/a").code == "not_found"
+    assert caller.ask("GET", "/v1/v1/kv/a").code == "unknown_route"
 
 
 def test_the_responses_by_which_clients_verify_an_address(member):

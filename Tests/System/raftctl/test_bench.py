@@ -113,8 +113,8 @@ def test_members_that_share_an_address_get_load_there(bench, new_cluster):
 
 
 def requests_served(node):
-    (line,) = (line for line in node.get("/metrics").text.splitlines() if line.startswith("raftd_http_requests_total"))
-    return int(line.split()[1])
+    lines = node.get("/metrics").text.splitlines()
+    return sum(int(line.split()[-1]) for line in lines if line.startswith("raftd_http_responses_total"))
 
 
 def test_a_low_rate_reaches_every_node(bench, cluster):

@@ -61,6 +61,8 @@ def peer(node, token=None, **access):
 
 
 def refusal(answer):
-    """The status and the code of an error, whose body must be two texts, `error` and `code`."""
-    assert {name: type(value) for name, value in answer.json().items()} == {"error": str, "code": str}, answer
+    """The status and the code of an error, whose body must have two texts, `error` and `code`."""
+    details = ("limit", "option", "resource", "port")
+    fields = {name: type(value) for name, value in answer.json().items() if name not in details}
+    assert fields == {"error": str, "code": str}, answer
     return answer.status, answer.code
