@@ -27,18 +27,8 @@ class Response:
     body: bytes = b""
 
 
-PROBED = Response(405, {}, b'{"error": "this path takes POST", "code": "method_not_allowed"}')
-"""What a client port responds to the probe of its address."""
-
-
-def passes_probe(handler: BaseHTTPRequestHandler) -> bool:
-    """Lets a mock node identify itself. False for any other request."""
-    if handler.path != "/v1/txn":
-        return False
-    handler.send_response_only(PROBED.status)
-    handler.end_headers()
-    handler.wfile.write(PROBED.body)
-    return True
+VERSION = {"raftd-version": "0.12.0"}
+"""The header by which a mock passes for a node."""
 
 
 def forward(request: Request, url: str) -> Response:

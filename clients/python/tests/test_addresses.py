@@ -27,6 +27,7 @@ CALLS: dict[str, Callable[[Client], object]] = {
     "transaction": lambda client: client.transaction([], [Put("addresses/written", "")]).succeeded,
     "upload": lambda client: client.heaps["addresses/written"].write(bytes(70_000)).size,
 }
+WRITES = ["put", "transaction", "upload"]
 EMPTY: dict[str, object] = {
     "entries": [],
     "next": None,
@@ -72,10 +73,11 @@ def wrong(request: pytest.FixtureRequest, node: Node) -> Iterator[tuple[str, str
 def test_a_wrong_address_is_an_error_that_names_the_right_one(node: Node, wrong: tuple[str, str]) -> None:
     url, advice = wrong
     with Client(url) as client:
-        for call in CALLS.values():
+        for name, call in CALLS.items():
             with pytest.raises(WrongAddress, match=advice) as caught:
                 call(client)
-            assert not caught.value.outcome_unknown
+            # A proxy that blocks the check may have forwarded the write.
+            assert caught.value.outcome_unknown == (name in WRITES and "status 404 did not" in str(caught.value))
     with Client(node.url) as client:
         assert list(client.list("x/")) == []
 
@@ -90,7 +92,7 @@ def test_calls_fail_over_from_a_wrong_address(
             for each in client._transport.cluster._nodes._nodes:
                 each.ready_at = 1.0 if each is right else 0.0
             assert call(client) == expected[name]
-    assert caplog.text.count("is a wrong address") == 1
+    assert caplog.text.count("Failing over") == 1
 
 
 def test_an_outage_names_the_wrong_address_too(node: Node) -> None:
@@ -106,21 +108,42 @@ def assert_all_absent(client: Client, name: str) -> None:
         heap.read()
 
 
-@pytest.mark.parametrize("has_header", [True, False])
-def test_only_an_older_node_is_probed_for_absence_and_only_once(node: Node, has_header: bool) -> None:
+def test_an_address_is_not_probed(node: Node, expected: dict[str, object]) -> None:
     paths = []
 
     def respond(request: Request) -> Response:
         paths.append(request.path)
-        response = forward(request, node.url)
-        if not has_header:
-            response.headers.pop("raftd-absent", None)
-        return response
+        return forward(request, node.url)
 
     with serving(respond) as url, Client(url) as client:
+        assert all(CALLS[name](client) for name in WRITES) and len(paths) == len(WRITES)
         for name in ("missing", "missing/ä b+%2F?", ".."):
             assert_all_absent(client, name)
-    assert paths.count("/v1/txn") == (0 if has_header else 1)
+    assert len(paths) == len(WRITES) + 3 * 6
+
+
+@pytest.mark.parametrize("first", CALLS)
+def test_an_older_node_gets_one_error_and_at_most_one_write(
+    node: Node, expected: dict[str, object], first: str
+) -> None:
+    def respond(request: Request) -> Response:
+        methods.append(request.method)
+        is_stream = request.path.startswith("/v1/watch")
+        response = Response(200, {"raftd-version": ""}) if is_stream else forward(request, node.url)
+        if is_old:
+            del response.headers["raftd-version"]
+        return response
+
+    methods: list[str] = []
+    is_old = True
+    with serving(respond) as url, Client(url) as client:
+        for position, name in enumerate([first, *CALLS]):
+            with pytest.raises(WrongAddress, match="upgrade the servers first") as caught:
+                CALLS[name](client)
+            assert caught.value.outcome_unknown == (position == 0 and name in WRITES)
+        assert set(methods[2:]) == {"GET"}
+        is_old = False
+        assert client.get(NAME) == expected["get"]
 
 
 def test_a_proxy_may_serve_raftd_under_a_path(node: Node, expected: dict[str, object]) -> None:
@@ -134,7 +157,7 @@ def test_a_proxy_may_serve_raftd_under_a_path(node: Node, expected: dict[str, ob
             too_deep.get(NAME)
 
 
-def test_a_gateway_may_block_the_probe(node: Node, expected: dict[str, object]) -> None:
+def test_a_gateway_may_block_some_routes(node: Node, expected: dict[str, object]) -> None:
     def respond(request: Request) -> Response:
         return forward(request, node.url) if request.path.startswith(("/v1/kv/", "/v1/leases/")) else Response(404)
 

@@ -22,19 +22,20 @@ from raftd import (
 from raftd._attempts import Failure, Reply, Send, attempts
 from raftd._messages import Answer, Call
 from raftd._nodes import Nodes
+from servers import VERSION
 from virtual import Clock, carry_out
 
 T = TypeVar("T")
-URLS = ("one", "two", "three")
+URLS = ("http://one", "http://two", "http://three")
 TIMEOUT = 10.0
 PUT = _keys.put("key", "value", None)
-WRITTEN = Answer(200, {}, b'{"revision": 7}')
+WRITTEN = Answer(200, VERSION, b'{"revision": 7}')
 REFUSED = Failure("connection refused", was_sent=False)
 BROKEN = Failure("connection reset", was_sent=True)
 
 
 def refusal(status: int, code: str = "some_code", **headers: str) -> Answer:
-    return Answer(status, {"retry-after": "0"} | headers, json.dumps({"error": "no", "code": code}).encode())
+    return Answer(status, VERSION | {"retry-after": "0"} | headers, json.dumps({"error": "no", "code": code}).encode())
 
 
 class Trial:
@@ -174,6 +175,28 @@ def test_a_conflict_is_certain_after_a_broken_connection(trial: Trial) -> None:
 def test_a_missing_page_of_a_proxy_is_no_missing_key(trial: Trial) -> None:
     with pytest.raises(WrongAddress, match="HTTP status 404"):
         trial.run(_keys.get("key"), [Answer(404, {}, b"<html>")])
+
+
+@pytest.mark.parametrize("old", [WRITTEN, refusal(400, "invalid_query"), refusal(412), refusal(503), refusal(507)])
+def test_a_write_fails_over_from_an_older_node_with_its_key(trial: Trial, old: Answer) -> None:
+    assert trial.run(PUT, [replace(old, headers={}), WRITTEN]) == 7
+    first, second = trial.sent
+    assert first.node is not second.node and first.request == second.request
+
+
+@pytest.mark.parametrize("status", [200, 429, 500, 501, 502, 503, 504, 507, 520])
+@pytest.mark.parametrize("body", [WRITTEN.body, refusal(503, "no_leader").body, b"<html>"])
+def test_without_the_version_no_success_or_server_error_is_a_rejection(trial: Trial, status: int, body: bytes) -> None:
+    with pytest.raises(RaftdError, match="may have been applied") as caught:
+        trial.run(PUT, [Answer(status, {}, body)])
+    assert caught.value.outcome_unknown
+
+
+@pytest.mark.parametrize(("status", "kind"), [(400, InvalidRequest), (401, Unauthorized), (403, Forbidden)])
+def test_an_error_of_a_proxy_is_no_older_node(trial: Trial, status: int, kind: type[RaftdError]) -> None:
+    with pytest.raises(kind):
+        trial.run(PUT, [Answer(status, {}, b"<html>" if status == 400 else refusal(status).body)])
+    assert len(trial.sent) == 1
 
 
 def test_an_attempt_that_is_cut_short_hides_no_reason(random: Random) -> None:

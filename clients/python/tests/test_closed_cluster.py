@@ -4,7 +4,6 @@ from pathlib import Path
 
 import pytest
 from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable, WrongAddress
-from raftd._nodes import Identity
 from secured import Closed
 from virtual import hastened
 
@@ -33,7 +32,6 @@ def test_a_narrow_token_can_verify_addresses(closed: Closed) -> None:
     token = closed.token("create", "reader", "--read=kv/narrow/*")
     with Client(closed.urls[0], token=token, authority=closed.authority) as client:
         assert (list(client.list("narrow/")), client.get("narrow/missing")) == ([], None)
-        assert client._transport.cluster._nodes.next().identity is Identity.RAFTD
     cluster_port = f"https://{closed._cluster.nodes[0].cluster_address}"
     with (
         Client(cluster_port, token=token, authority=closed.authority) as client,

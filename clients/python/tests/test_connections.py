@@ -36,7 +36,7 @@ both_clients = pytest.mark.parametrize("kind", [Client, AsyncClient])
 
 
 def ok(body: bytes) -> bytes:
-    return b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
+    return b"HTTP/1.1 200 OK\r\nRaftd-Version: 0.12.0\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
 
 
 def until_closed(peer: socket.socket) -> None:
@@ -123,14 +123,17 @@ def test_a_stale_connection_is_not_reused(mock: Mock, farewell: bytes) -> None:
 
 @both_clients
 def test_a_body_may_end_with_the_connection(mock: Mock) -> None:
-    mock.serve(b"HTTP/1.1 200 OK\r\n\r\nbody", lambda peer: isinstance(peer, ssl.SSLSocket) and peer.unwrap())
+    mock.serve(
+        b"HTTP/1.1 200 OK\r\nRaftd-Version: 0.12.0\r\n\r\nbody",
+        lambda peer: isinstance(peer, ssl.SSLSocket) and peer.unwrap(),
+    )
     assert mock.send().body == b"body"
 
 
 @both_clients
 @pytest.mark.parametrize("certificate", ["https"], indirect=True)
 def test_a_body_that_ends_without_a_closure_alert_is_incomplete(mock: Mock) -> None:
-    mock.serve(b"HTTP/1.1 200 OK\r\n\r\nbo")
+    mock.serve(b"HTTP/1.1 200 OK\r\nRaftd-Version: 0.12.0\r\n\r\nbo")
     failure = mock.send()
     assert isinstance(failure, Failure) and failure.was_sent and "closure alert" in failure.reason
 
@@ -202,7 +205,7 @@ def test_a_cancelled_request_closes_its_connection(mock: Mock) -> None:
 
 
 def test_an_abandoned_stream_closes_its_connection(mock: Mock) -> None:
-    served = mock.serve(b"HTTP/1.1 200 OK\r\n\r\n", until_closed)
+    served = mock.serve(b"HTTP/1.1 200 OK\r\nRaftd-Version: 0.12.0\r\n\r\n", until_closed)
     assert mock.result(Stream(mock.client._transport).open(mock.step())).status == 200
     mock.result(asyncio.to_thread(served.result))
 

@@ -5,8 +5,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 
 import pytest
-from raftd import Client
-from servers import passes_probe
+from raftd import Client, __version__
 
 
 class EndingNode(ThreadingHTTPServer):
@@ -15,11 +14,10 @@ class EndingNode(ThreadingHTTPServer):
 
 class EmptyStream(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
-        if passes_probe(self):
-            return
         assert isinstance(self.server, EndingNode)
         self.server.was_asked = True
         self.send_response(200)
+        self.send_header("Raftd-Version", __version__)
         self.end_headers()
 
     def log_message(self, *_: object) -> None:

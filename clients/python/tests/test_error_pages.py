@@ -5,7 +5,7 @@ from uuid import uuid4
 import pytest
 from javascript_actor import javascript
 from raftd import Client, RaftdError
-from servers import Response, forward, serving
+from servers import VERSION, Response, forward, serving
 
 STATUSES = [302, 400, 401, 403, 404, 405, 408, 409, 410, 412, 413, 429, 499, *range(500, 505), 507, 520, 524]
 PAGES = [
@@ -23,7 +23,7 @@ def test_the_outcome_is_unknown(node, language, random, cleanup):
             return forward(request, node.url)
         if not pages:
             # This ends the retries without a timeout, and says nothing about the first attempt.
-            return Response(403, {}, b'{"error": "the token was revoked", "code": "forbidden"}')
+            return Response(403, VERSION, b'{"error": "the token was revoked", "code": "forbidden"}')
         forward(request, node.url)
         return pages.pop()
 

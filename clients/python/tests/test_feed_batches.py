@@ -1,13 +1,12 @@
 """A feed delivers a staged batch as one SessionAppend for each entry."""
 
-import asyncio
 from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Any
 from uuid import uuid4
 
 import pytest
-from raftd import AsyncClient, Client, Session, SessionAppend, SessionDelete, SessionTruncate, Unavailable
+from raftd import Client, Session, SessionAppend, SessionDelete, SessionTruncate
 from testbed.node import Node
 
 COUNT = 2100
@@ -77,21 +76,20 @@ def test_only_removed_entries_are_none(
         assert appends(feed, COUNT) == [(index, BATCH[index] if index in intact else None) for index in range(COUNT)]
 
 
-def test_a_failed_read_loses_nothing(node: Node, log: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_broken_stream_resumes_within_a_batch(client: Client, log: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     revision = log.replace(BATCH).revision
+    with client.feed(sessions=log.name, from_revision=revision) as feed:
+        receive = feed._stream.receive
 
-    async def fail(*_: object) -> None:
-        raise Unavailable("no node", outcome_unknown=False)
+        def receive_a_part() -> bytes:
+            received = b""
+            while len(received) < 50_000 and b'"index":%d' % (COUNT - 1) not in received:
+                received += receive()
+            feed._stream.close()
+            return received[:50_000]
 
-    async def story() -> None:
-        async with AsyncClient(node.url) as client, client.feed(sessions=log.name, from_revision=revision) as feed:
-            events: list[Any] = [await anext(feed) for _ in range(1000)]
-            with monkeypatch.context() as patch, pytest.raises(Unavailable):
-                patch.setattr(client._transport, "call", fail)
-                await anext(feed)
-            events += [await anext(feed) for _ in range(COUNT - 1000)]
-            assert appends(iter(events), COUNT) == list(enumerate(BATCH))
-            log.delete()
-            assert isinstance(await anext(feed), SessionDelete)
-
-    asyncio.run(story())
+        monkeypatch.setattr(feed._stream, "receive", receive_a_part)
+        assert appends(feed, COUNT) == list(enumerate(BATCH))
+        monkeypatch.undo()
+        log.delete()
+        assert isinstance(next(feed), SessionDelete)

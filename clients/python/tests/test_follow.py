@@ -115,23 +115,6 @@ def test_a_response_may_end_at_any_byte(node: Node, log: Session, random: Random
     assert not cuts
 
 
-def test_a_node_without_the_route_is_skipped_or_named(node: Node, log: Session) -> None:
-    log.write(append=["a"], close=True)
-    requests = []
-
-    def older(request: Request) -> Response:
-        requests.append(request)
-        request.path = request.path.replace("/stream", "/unknown")
-        return forward(request, node.url)
-
-    with serving(older) as url:
-        while not requests:
-            with Client(url, node.url) as client:
-                assert len(list(client.session(log.name).follow())) == 1
-        with Client(url) as client, pytest.raises(raftd.InvalidRequest, match="needs release 0.6"):
-            next(client.session(log.name).follow(wait=inf))
-
-
 def test_followers_delay_no_call_and_survive_cancellation(node: Node, log: Session) -> None:
     async def main() -> None:
         async with AsyncClient(node.url) as client:

@@ -11,6 +11,7 @@ from raftd import Client, _cluster
 from raftd._attempts import Send
 from raftd._messages import Answer
 from raftd._purge import purge
+from servers import VERSION
 from testbed.cluster import Cluster
 from testbed.node import Node
 from virtual import Clock, carry_out
@@ -54,7 +55,7 @@ def test_it_polls_through_an_outage_until_only_leftovers_remain(timeout: float, 
 
     def send(step: Send) -> Answer:
         if step.request.is_write:
-            return Answer(200, body=b'{"index": 7}')
+            return Answer(200, VERSION, b'{"index": 7}')
         assert step.request.path == "/v1/purge?index=7"
         if clock.now < start + 30:
             return Answer(503)
@@ -62,7 +63,7 @@ def test_it_polls_through_an_outage_until_only_leftovers_remain(timeout: float, 
             {"node_id": "n1", "done": False, "reason": None, "leftovers": ["old"]},
             {"node_id": "n2", "done": clock.now > start + 60, "reason": "unreachable", "leftovers": []},
         ]
-        return Answer(200, body=json.dumps({"done": False, "members": members}).encode())
+        return Answer(200, VERSION, json.dumps({"done": False, "members": members}).encode())
 
     with pytest.raises(raftd.PurgeIncomplete, match="n1: .*remove old") as caught:
         carry_out(purge(_cluster.Cluster(("http://127.0.0.1:1",), None, None, 10, clock), timeout), clock, send)

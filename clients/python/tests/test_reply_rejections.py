@@ -109,7 +109,7 @@ def test_a_start_beyond_the_size_of_a_log_keeps_the_open_reply(small_url, starte
     with Client(small_url) as client:
         too_large = bisect(range(SESSION_LIMIT), False, key=lambda size: not accepts(size, is_stopped=True))
         assert accepts(too_large - 1, is_stopped=False)
-        assert case == "steps" or not any(accepts(too_large + excess, is_stopped=False) for excess in (0, 1000))
+        assert not any(accepts(too_large + excess, is_stopped=False) for excess in (0, 1000))
 
 
 def test_a_write_during_the_checks_keeps_the_open_reply(url, monkeypatch):

@@ -10,12 +10,11 @@ from random import Random
 from threading import Event, Thread
 
 import pytest
-from raftd import Client, RaftdError, Unavailable
+from raftd import Client, RaftdError, Unavailable, __version__
 from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
 from raftd._contents import Download
 from raftd._deadlines import Deadline
 from raftd._nodes import Nodes
-from servers import passes_probe
 from virtual import Clock, carry_out, use_clock
 
 CONTENT = b"twelve bytes"
@@ -29,9 +28,8 @@ class Way(BaseHTTPRequestHandler):
     """The name of the heap says what happens to it."""
 
     def do_GET(self) -> None:
-        if passes_probe(self):
-            return
         self.send_response(200)
+        self.send_header("Raftd-Version", __version__)
         self.send_header("ETag", '"1"')
         self.send_header("Repr-Digest", f"sha-256=:{b64encode(sha256(CONTENT).digest()).decode()}:")
         self.end_headers()
@@ -45,6 +43,7 @@ class Way(BaseHTTPRequestHandler):
     def do_PUT(self) -> None:
         size = len(self.rfile.read(int(self.headers["Content-Length"])))
         self.send_response(201)
+        self.send_header("Raftd-Version", __version__)
         self.end_headers()
         self.wfile.write(b'{"revision": 1, "size": %d, "digest": null}' % size)
 

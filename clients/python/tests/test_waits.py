@@ -10,6 +10,7 @@ from raftd._cluster import Cluster
 from raftd._leases import Terms
 from raftd._messages import Answer
 from raftd._waits import Asking, next_holder
+from servers import VERSION
 from virtual import Clock, carry_out
 
 TIMEOUT = 10.0
@@ -40,10 +41,10 @@ class Nodes:
         self.clock.now += answers_in
         is_free = self.clock.now >= self._free_at
         if step.request.method == "GET":
-            return Answer(200, {}, json.dumps(NEW if is_free else OLD).encode())
+            return Answer(200, VERSION, json.dumps(NEW if is_free else OLD).encode())
         if is_free:
-            return Answer(200, {}, b'{"token": 9}')
-        return Answer(409, {}, json.dumps({"error": "held", "code": "lease_held", **OLD}).encode())
+            return Answer(200, VERSION, b'{"token": 9}')
+        return Answer(409, VERSION, json.dumps({"error": "held", "code": "lease_held", **OLD}).encode())
 
     def _wait(self, step: Send) -> float:
         if step.request.method == "PUT":

@@ -7,10 +7,7 @@ from typing import Any, TypeVar
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._addresses import PROBE
 from raftd._attempts import LONGEST_TIMEOUT, Attempts, Reply, Send
-from raftd._messages import Answer
-from servers import PROBED
 
 T = TypeVar("T")
 C = TypeVar("C", Client, AsyncClient)
@@ -78,7 +75,7 @@ def ignoring_stalls(client: C) -> C:
 
 
 def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]) -> T:
-    """What a transport does. `send` moves the clock on by the time that a reply takes. Every address is raftd's."""
+    """What a transport does. `send` moves the clock on by the time that a reply takes."""
     reply: Reply = None
     while True:
         try:
@@ -86,9 +83,7 @@ def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]
         except StopIteration as end:
             result: T = end.value
             return result
-        if isinstance(step, Send) and step.request is PROBE:
-            reply = Answer(PROBED.status, {}, PROBED.body)
-        elif isinstance(step, Send):
+        if isinstance(step, Send):
             reply = send(step)
         else:
             clock.now += step.seconds

@@ -12,7 +12,7 @@ from . import _addresses as addresses
 from ._deadlines import Pauses
 from ._errors import Unavailable, WrongAddress
 from ._messages import Answer, Call, Request, new_key
-from ._nodes import Identity, Node, Nodes
+from ._nodes import Node, Nodes
 from ._refusals import refusal
 
 T = TypeVar("T")
@@ -25,6 +25,7 @@ NOTHING_DONE = {429, 503}
 """Of these, the ones with which raftd says that nothing was changed. A proxy's page proves nothing."""
 MOST_BROKEN_TRANSFERS = 5
 """A call gets back the time in which its bytes moved only so often, so that it ends."""
+MAY_BE_APPLIED = "The write may have been applied: read before you retry."
 LOOKUP_SECONDS = 2.0
 """The longest wait for a cluster port to name its client port."""
 
@@ -60,11 +61,11 @@ class Failure:
 
 @dataclass(frozen=True)
 class _Misdirected:
-    """The response did not come from raftd's client port."""
+    """The response did not come from the client port of a current raftd node."""
 
     problem: str
     may_have_arrived: bool = False
-    """True if a proxy may have forwarded the request."""
+    """True if a node may have applied the request."""
 
 
 Reply = Answer | Failure | None
@@ -101,10 +102,12 @@ def attempts(
         reply = yield from _exchange(step, call, deadline, clock)
         if isinstance(reply, _Misdirected):
             nodes.failed(node, clock())
+            node.needs_check = True
             is_unknown |= request.is_write and reply.may_have_arrived
-            reason = wrong[node.url] = f"{node.url} is a wrong address: {reply.problem}."
+            reason = wrong[node.url] = f"{node.url} {reply.problem}."
             if len(wrong) == nodes.address_count:
-                raise WrongAddress(f"{request.subject}: {' '.join(wrong.values())}", outcome_unknown=is_unknown)
+                problems = [*wrong.values(), *([MAY_BE_APPLIED] if is_unknown else [])]
+                raise WrongAddress(f"{request.subject}: {' '.join(problems)}", outcome_unknown=is_unknown)
             _report(node, reason)
             continue
         if isinstance(reply, Answer) and _is_final(call, reply):
@@ -116,7 +119,7 @@ def attempts(
             deadline += reply.moving_seconds
         if isinstance(reply, Answer):
             reason = said = f"{node.url} responded: {reply.error['error']}"
-            is_unknown |= request.is_write and not (reply.status in NOTHING_DONE and reply.error["code"])
+            is_unknown |= request.is_write and not (reply.status in NOTHING_DONE and reply.has_version)
         elif reply is not None:
             # An attempt that the end of the call has cut short tells less than the one before it.
             if not reason or clock() < deadline + pauses.seconds:
@@ -128,9 +131,7 @@ def attempts(
     # What a node says tells more than the silence of others.
     reason = said or reason or "it was not sent, since the calls queued ahead of it found no available node"
     reason = "; ".join(dict.fromkeys([reason, *wrong.values()]))
-    advice = (
-        "The write may have been applied: read before you retry." if is_unknown else "Nothing was changed: retry later."
-    )
+    advice = MAY_BE_APPLIED if is_unknown else "Nothing was changed: retry later."
     raise Unavailable(
         f"{request.subject}: no node completed it in {timeout + call.wait:g} s. {advice} The last failure: {reason}",
         outcome_unknown=is_unknown,
@@ -138,42 +139,43 @@ def attempts(
 
 
 def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], float]) -> Attempts[Reply | _Misdirected]:
-    """One attempt. An address is probed before its first response is believed."""
-    node, request = step.node, step.request
-    is_probed_first = addresses.needs_probe_before(node, request)
-    if is_probed_first:
-        if setback := (yield from _probe(step, was_sent=False)):
+    """One attempt."""
+    if step.node.needs_check:
+        if setback := (yield from _check(step)):
             return setback
         step = replace(step, timeout=min(step.timeout, deadline + step.pauses.seconds - clock()))
     reply = yield step
-    if node.identity is Identity.RAFTD and isinstance(reply, Answer) and reply.status < 300:
+    if not isinstance(reply, Answer) or (reply.status < 300 and reply.has_version):
         return reply
-    if not isinstance(reply, Answer) or not _is_final(call, reply) or (call.has_fallback and reply.status >= 300):
+    if not _is_final(call, reply) or (call.has_fallback and reply.status >= 300):
         return reply
-    if not is_probed_first and addresses.needs_probe_after(node, request, reply):
-        time_left = deadline + step.pauses.seconds + reply.moving_seconds - clock()
-        step = replace(step, timeout=min(step.timeout, time_left))
-        if setback := (yield from _probe(step, was_sent=True)):
-            return replace(setback, moving_seconds=reply.moving_seconds) if isinstance(setback, Failure) else setback
-    problem = addresses.problem_with(node, request, reply)
-    if problem is None:
+    if (problem := addresses.problem_with(step.node.url, step.request, reply)) is None:
         return reply
-    return _Misdirected(problem, may_have_arrived=addresses.leads_to_raftd(node) and not reply.error["code"])
+    is_rejection = reply.has_version or (400 <= reply.status < 500 and reply.error["code"])
+    return _Misdirected((yield from _with_client_port(step, reply, problem)), may_have_arrived=not is_rejection)
 
 
-def _probe(step: Send, was_sent: bool) -> Attempts[Failure | _Misdirected | None]:
-    """None unless the probe fails or shows a wrong address. `was_sent` refers to the request of the step."""
-    probe = yield replace(step, request=addresses.PROBE)
-    if not isinstance(probe, Answer):
-        return probe and replace(probe, was_sent=was_sent)
-    if probe.status in RETRIED:
-        return Failure(probe.error["error"], was_sent)
-    problem = addresses.identify(step.node, probe)
-    if addresses.is_cluster_port(probe):
+def _check(step: Send) -> Attempts[Failure | _Misdirected | None]:
+    """None unless the check fails or shows a wrong address."""
+    answer = yield replace(step, request=addresses.CHECK)
+    if not isinstance(answer, Answer):
+        return answer and replace(answer, was_sent=False)
+    if answer.status in RETRIED:
+        return Failure(answer.error["error"], was_sent=False)
+    if problem := addresses.problem_with_check(step.node.url, answer):
+        return _Misdirected((yield from _with_client_port(step, answer, problem)))
+    # A node rejects a token before it looks at the path.
+    step.node.needs_check = answer.status == 401
+    return None
+
+
+def _with_client_port(step: Send, answer: Answer, problem: str) -> Attempts[str]:
+    """Adds the right address to the problem of a cluster port."""
+    if addresses.is_cluster_port(answer):
         members = yield replace(step, request=addresses.MEMBERS, timeout=min(step.timeout, LOOKUP_SECONDS))
         if isinstance(members, Answer):
-            problem = addresses.cluster_port_problem(step.node.url, members) or problem
-    return None if problem is None else _Misdirected(problem)
+            return addresses.cluster_port_problem(step.node.url, members) or problem
+    return problem
 
 
 def _report(node: Node, problem: str) -> None:
@@ -184,18 +186,17 @@ def _report(node: Node, problem: str) -> None:
 
 def _is_final(call: Call[T], answer: Answer) -> bool:
     """Gateways have statuses of their own, such as Cloudflare's 520 to 530."""
-    is_retried = answer.status in RETRIED or (answer.status > max(RETRIED) and not answer.error["code"])
+    is_retried = answer.status in RETRIED or (answer.status > max(RETRIED) and not answer.has_version)
     return not is_retried or call.accepts(answer)
 
 
 def _result(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
-    is_missing = answer.status == 404 and answer.error["code"] == "not_found" and not addresses.is_unknown_route(answer)
+    is_missing = answer.status == 404 and answer.error["code"] == "not_found"
     if not (answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer)):
-        raise refusal(call.request, answer, is_unknown or (call.request.is_write and not answer.error["code"]))
+        raise refusal(call.request, answer, is_unknown or (call.request.is_write and not answer.has_version))
     try:
         return call.read(answer)
     except (ValueError, LookupError, TypeError) as error:
-        node.identity = Identity.UNKNOWN
         raise WrongAddress(
             f"{call.request.subject}: the response of {node.url} is not in raftd's format. Check that the address is "
             "that of a node's client port, and that no proxy changes the response.",

@@ -7,7 +7,6 @@ from dataclasses import replace
 from typing import Generic
 
 from . import _events as events
-from ._batches import resumption
 from ._events import E, Event, KeyChange, Readers, SessionAppend, SessionExtend
 from ._json import loads
 from ._messages import Call, Request, query
@@ -23,7 +22,14 @@ READINESS = Request("ask for readiness", "GET", "/readyz")
 
 
 class Changes(Generic[E]):
-    def __init__(self, readers: Readers[E], from_revision: int | None, after: str | None = None, **prefixes: str):
+    def __init__(
+        self,
+        readers: Readers[E],
+        from_revision: int | None,
+        after: str | None = None,
+        expand: bool = False,
+        **prefixes: str,
+    ):
         """`prefixes` are the parameters of the request, one for each kind that is wanted. `after` is the `id` of a
         change that was taken, and wins over `from_revision`."""
         self.events: deque[E] = deque()
@@ -33,13 +39,14 @@ class Changes(Generic[E]):
         self._readers = readers
         self._prefixes = prefixes
         self._from_revision = from_revision
-        self._last_id, self._batch_starts = resumption(after)
+        self._last_id = after
+        self._expand = "true" if expand else None
         self._parser = Parser()
 
     def call(self) -> Call[None]:
         """Opens the stream, or goes on with it."""
         headers = {} if self._last_id is None else {"Last-Event-ID": self._last_id}
-        path = "/v1/watch" + query(**self._prefixes, from_revision=self._from_revision)
+        path = "/v1/watch" + query(**self._prefixes, from_revision=self._from_revision, expand=self._expand)
         # What a broken connection has left of an event comes again.
         self._parser = Parser()
         subject = "watch " + ", ".join(
@@ -54,8 +61,6 @@ class Changes(Generic[E]):
     def _take_event(self, fields: dict[str, str]) -> None:
         if read := self._readers.get(fields.get("event", "")):
             event = replace(read(loads(fields["data"])), id=fields["id"])
-            if isinstance(event, SessionExtend) and event.id in self._batch_starts:
-                event = replace(event, first_index=max(event.first_index, self._batch_starts[event.id]))
             if not (isinstance(event, SessionAppend | SessionExtend) and event.session.endswith(RECORDS)):
                 self.events.append(event)
         # An event `error` needs nothing here: the node ends the stream, and tells the reason when it is asked again.
@@ -68,14 +73,19 @@ def of_keys(prefix: str, from_revision: int | None, after: str | None) -> Change
     return Changes(events.KEYS, from_revision, after, prefix=prefix)
 
 
-def of_session(session: str, from_revision: int | None, after: str | None) -> Changes[Event]:
-    return Changes(events.ALL, from_revision, after, session=session)
+def of_session(session: str, from_revision: int | None, after: str | None, expand: bool = False) -> Changes[Event]:
+    return Changes(events.ALL, from_revision, after, expand, session=session)
 
 
 def of_all(
-    keys: str | None, sessions: str | None, heaps: str | None, from_revision: int | None, after: str | None
+    keys: str | None,
+    sessions: str | None,
+    heaps: str | None,
+    from_revision: int | None,
+    after: str | None,
+    expand: bool,
 ) -> Changes[Event]:
     """Of the kinds that have a prefix, or of all kinds if none has."""
     prefixes = {"prefix": keys, "sessions": sessions, "heaps": heaps}
     given = {kind: prefix for kind, prefix in prefixes.items() if prefix is not None}
-    return Changes(events.ALL, from_revision, after, **(given or dict.fromkeys(prefixes, "")))
+    return Changes(events.ALL, from_revision, after, expand, **(given or dict.fromkeys(prefixes, "")))

@@ -1,8 +1,15 @@
 """What can go wrong. Each message says what happened, to what, and what to do."""
 
+from collections.abc import Mapping
+from types import MappingProxyType
+from typing import Any
+
 
 class RaftdError(Exception):
     """The base class of raftd's errors."""
+
+    _fields: Mapping[str, Any] = MappingProxyType({})
+    """Of the server's response, such as `code`, `limit` and `resource`."""
 
     def __init__(self, message: str, *, outcome_unknown: bool = False):
         super().__init__(message)
@@ -135,7 +142,7 @@ class Compacted(RaftdError):
 
 
 class WrongAddress(RaftdError):
-    """An address of the client does not lead to the client port of a raftd node."""
+    """No address of the client leads to the client port of a raftd node, or the nodes are older than the client."""
 
 
 class Unavailable(RaftdError):

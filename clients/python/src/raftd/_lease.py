@@ -66,7 +66,7 @@ class Lease(Claim):
     @property
     def claim(self) -> str:
         """The lease as a string, which every `lease=` also accepts. Use it to pass the lease to another program."""
-        return f"{segment(self.name)};{self.token}"
+        return claim_for(self.name, self.token)
 
     @property
     def seconds_left(self) -> float:
@@ -174,6 +174,10 @@ def _handed_over(name: str, token: int, ttl: float) -> Lease:
     lease = Lease(name, token, ttl, now(), now)
     lease._process = None
     return lease
+
+
+def claim_for(name: str, token: int) -> str:
+    return f"{segment(name)};{token}"
 
 
 def with_header(call: Call[T], header: str, claim: str) -> Call[T]:

@@ -41,10 +41,11 @@ class Request:
     """The kind and name of what it reads, if a 404 can mean that this is absent. See `thing`."""
     meanwhile: Callable[[], None] | None = None
     """Work to do while the node prepares its response. Each attempt calls it after sending."""
+    is_dry_run: bool = False
 
     @property
     def is_write(self) -> bool:
-        return self.method not in ("GET", "HEAD")
+        return self.method not in ("GET", "HEAD") and not self.is_dry_run
 
     def with_headers(self, headers: Mapping[str, str]) -> "Request":
         return Request(
@@ -57,6 +58,7 @@ class Request:
             self.lane,
             self.reads,
             self.meanwhile,
+            self.is_dry_run,
         )
 
 
@@ -68,6 +70,11 @@ class Answer:
     body: bytes = b""
     moving_seconds: float = 0.0
     """How long the bytes of a transfer moved."""
+
+    @property
+    def has_version(self) -> bool:
+        """True if it comes from the client port of a node that this client supports."""
+        return "raftd-version" in self.headers
 
     @property
     def revision(self) -> int:

@@ -2,25 +2,16 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from enum import Enum, auto
 from math import inf
 from operator import attrgetter
 from random import Random
+from urllib.parse import urlsplit
 
 FIRST_PAUSE_SECONDS = 0.05
 LONGEST_PAUSE_SECONDS = 1.0
 NEAR_SECONDS = 0.005
 """Round trips that exceed the shortest by no more than this count as equal."""
 _READY_AT = attrgetter("ready_at")
-
-
-class Identity(Enum):
-    """What is known to be at an address."""
-
-    UNKNOWN = auto()
-    RAFTD = auto()
-    GATEWAY = auto()
-    """It rejects the probe in its own words, as a proxy does that forwards only some routes to raftd."""
 
 
 @dataclass
@@ -30,7 +21,9 @@ class Node:
     """The time before which it should not be asked; 0 since its last good answer."""
     failures: int = 0
     """How often it failed since then."""
-    identity: Identity = Identity.UNKNOWN
+    needs_check: bool = False
+    """True if a harmless request must precede the next one. Under a path such as `/v1/kv/x` a write would change
+    another key, and an older node would apply each write whose response the client then rejects."""
     was_reported: bool = False
     """True once a warning has said that the address is wrong."""
 
@@ -48,7 +41,7 @@ class Nodes:
         self.survey_at: float | None = None
         """When the round trips should be measured next. None before the first request."""
         self._random = random
-        self._nodes = [Node(url) for url in urls]
+        self._nodes = [Node(url, needs_check=bool(urlsplit(url).path)) for url in urls]
         # So that many clients do not all begin with the same node.
         random.shuffle(self._nodes)
 

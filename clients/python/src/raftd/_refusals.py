@@ -59,6 +59,7 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
     if is_unknown:
         advice += " The write may have been applied."
     error = kind(f"{what}. {advice}", outcome_unknown=is_unknown)
+    error._fields = answer.error
     if isinstance(error, InvalidRequest):
         error.code = answer.error["code"]
     return error

@@ -6,7 +6,7 @@ from typing import Any
 
 from ._messages import Answer, Call, Request, query
 from ._session_writes import Message, Write, WriteResult
-from ._sessions import Entry, data_of, entry_of, is_message, path_of
+from ._sessions import Entry, SessionInfo, data_of, entry_of, is_message, path_of
 
 PAGE_ENTRIES = 1000
 
@@ -25,6 +25,13 @@ class SessionContents:
     next_index: int
     store_revision: int | None = field(default=None, compare=False)
     """The store's revision at the read: watch from it plus 1 to miss no change."""
+
+
+def head_of(info: SessionInfo | None) -> SessionContents:
+    """Without the entries. An absent log is at revision 0."""
+    if info is None:
+        return SessionContents([], {}, 0, 0, 0)
+    return SessionContents([], info.state or {}, info.revision or 0, info.epoch or 0, info.next_index)
 
 
 @dataclass(frozen=True)

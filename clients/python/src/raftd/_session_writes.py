@@ -10,8 +10,8 @@ from . import _json
 from ._arguments import check, list_of
 from ._errors import Conflict, SessionChanged
 from ._keys import if_revision
-from ._messages import Answer, Call, Request
-from ._sessions import UNSET, Closure, Unset, path_of, time_of
+from ._messages import Answer, Call, Request, query
+from ._sessions import UNSET, Closure, SessionInfo, Unset, info_of, path_of, time_of
 from ._transactions import Operation
 
 T = TypeVar("T")
@@ -19,7 +19,6 @@ T = TypeVar("T")
 MAX_ENTRIES = 1000
 """Of one write."""
 MAX_REASON_BYTES = 512
-IMPOSSIBLE_REVISION = 2**62
 MAX_VALUES = 200_000
 """The JSON values that the entries of one write send as `data`. With their names and the largest state, a body stays
 below raftd's limit of a million."""
@@ -52,6 +51,20 @@ class WriteResult:
     next_index: int
     created: bool
     changed_at: datetime | None
+
+
+@dataclass(frozen=True)
+class Inspection:
+    """What the response to a write or a dry run says about the log."""
+
+    is_complete: bool
+    """False if the node could not read the log, so that `info` is missing."""
+    info: SessionInfo | None
+    """After the write, or without the dry run."""
+    lease_token: int | None | Unset
+    """After a write: that of the lease with the log's name, or None if it is free. Unset if the node cannot tell."""
+    limit: int | None
+    """After a dry run: the node's --max-session-size in bytes, if it has one."""
 
 
 @dataclass(slots=True)
@@ -144,9 +157,20 @@ def write(session: str, body: bytes, revision: int | None = None, must_exist: bo
     return conditional(Request(f"write to session {session}", "POST", path_of(session), headers, body), _result_of)
 
 
-def size_probe(session: str, body: bytes) -> Call[WriteResult]:
-    """Changes nothing. Nodes check the limits before the condition, so it raises InvalidRequest or SessionChanged."""
-    return replace(write(session, body, IMPOSSIBLE_REVISION), needs_key=False)
+def inspected(session: str, call: Call[WriteResult], is_dry_run: bool) -> Call[Inspection]:
+    """The write, with the log's info. A dry run changes nothing, and raises what the write would."""
+
+    def read(answer: Answer) -> Inspection:
+        document = answer.json()
+        info = document.get("info") and info_of(session, document["info"])
+        return Inspection("info" in document, info, document.get("lease_token", UNSET), document.get("limit"))
+
+    path = call.request.path + query(info="true", dry_run="true" if is_dry_run else None)
+    return conditional(replace(call.request, path=path, is_dry_run=is_dry_run), read)
+
+
+def dry_run(session: str, body: bytes, revision: int | None = None, must_exist: bool = False) -> Call[Inspection]:
+    return inspected(session, write(session, body, revision, must_exist), is_dry_run=True)
 
 
 def _result_of(answer: Answer) -> WriteResult:

@@ -23,7 +23,7 @@ class Endpoint(NamedTuple):
         if " " in target or not (target.isascii() and target.isprintable()):
             raise ValueError(f"the path {target!r} must be percent-encoded")
         lines = _lines({**request.headers, **access_headers})
-        length = f"Content-Length: {len(request.body)}\r\n" if request.is_write else ""
+        length = f"Content-Length: {len(request.body)}\r\n" if request.method not in ("GET", "HEAD") else ""
         return f"{request.method} {target} HTTP/1.1\r\n{self.header_lines}{length}{lines}\r\n".encode()
 
 

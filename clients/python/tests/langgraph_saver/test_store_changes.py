@@ -1,16 +1,13 @@
 """How a store keeps its copy of a namespace current, on real nodes."""
 
 import asyncio
-import subprocess
 from copy import deepcopy
 from itertools import cycle
-from pathlib import Path
 from shutil import copytree, rmtree
 from urllib.parse import parse_qsl
 from uuid import uuid4
 
 import pytest
-from guide import REPOSITORY
 from langgraph.store.base import PutOp, SearchOp
 from raftd import AsyncClient, Client
 from raftd.langgraph import RaftdStore
@@ -57,12 +54,10 @@ def record(client, monkeypatch):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("first_release", [pytest.param(None, marks=pytest.mark.ci), "0.10"])
+@pytest.mark.ci
 def test_workers_agree_with_the_model_across_purges_restores_and_copies(
-    first_release, new_cluster, programs, tmp_path, random, clock, monkeypatch
+    new_cluster, programs, tmp_path, random, clock, monkeypatch
 ):
-    """With a release, the node is upgraded half way."""
-
     async def run(batches):
         for _ in range(batches):
             clock.minutes += 1
@@ -113,10 +108,6 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
         async with AsyncClient(node.url, timeout=50) as other:
             workers.extend(RaftdStore(each, index=INDEX) for each in (client, client, other))
             await disturb()
-            if first_release:
-                cluster.restart(node, programs.raftd)
-                raftctl.binary = programs.raftctl
-                await disturb()
 
     monkeypatch.setattr(f"{READER}.SCAN_PAGE", 3)
     monkeypatch.setattr(f"{READER}.LARGEST_PAGE", 3)
@@ -127,10 +118,6 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
     [node] = cluster.nodes
     raftctl = Raftctl(programs, tmp_path)
     raftctl.connect(node)
-    if first_release:
-        built = subprocess.check_output([REPOSITORY / "scripts/build-release", first_release], text=True)
-        raftctl.binary = Path(built.strip()) / "raftctl"
-        node.arguments[0] = str(raftctl.binary.with_name("raftd"))
     cluster.start(timeout=60)
     cluster.wait_upgraded()
     model, workers = Model(), []
@@ -139,7 +126,7 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
         asyncio.run(scenario())
     responses = [each for route, each in exchanges if route == "/v1/changes" and hasattr(each, "status")]
     outcomes = {each.error["code"] if each.status >= 400 else "" for each in responses}
-    assert outcomes >= {"", "below_floor", "other_cluster"} and ("not_found" in outcomes) == bool(first_release)
+    assert outcomes >= {"", "below_floor", "other_cluster"}
 
 
 def test_a_warm_search_reads_only_the_changes_and_the_edges(client, folder, monkeypatch):

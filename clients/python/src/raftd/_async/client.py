@@ -172,7 +172,7 @@ class AsyncClient:
         if session is not None:
             if prefix:
                 raise ValueError("watch takes a prefix of keys or a session, not both")
-            return AsyncWatch(self._transport, changes.of_session(session, from_revision, after), expand)
+            return AsyncWatch(self._transport, changes.of_session(session, from_revision, after, expand))
         return AsyncWatch(self._transport, changes.of_keys(prefix, from_revision, after))
 
     def feed(
@@ -188,7 +188,7 @@ class AsyncClient:
         """Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind that you want, or
         none for all changes. `from_revision`, `after` and `expand` are as for `watch`."""
         check(keys=keys, sessions=sessions, heaps=heaps, from_revision=from_revision, after=after, expand=expand)
-        return AsyncWatch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after), expand)
+        return AsyncWatch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after, expand))
 
     # Leases
 

@@ -45,9 +45,11 @@ class Stream:
             response = connection.response
             if response.status != 200:
                 return await connection.read_all(deadline)
-            check_streamable(response.codings)
-            self._open = _Open(step.node, pool, connection)
-            return Answer(response.status, response.headers)
+            answer = Answer(response.status, response.headers)
+            if answer.has_version:
+                check_streamable(response.codings)
+                self._open = _Open(step.node, pool, connection)
+            return answer
         except NetworkError as error:
             pool.discard(endpoint.origin)
             return Failure(str(error), error.was_sent)

@@ -1,16 +1,14 @@
 """Changes as they happen."""
 
 from dataclasses import replace
-from typing import Generic, Self, cast
+from typing import Generic, Self
 
-from .. import _batches as batches
 from .._attempts import Reply, Send
-from .._changes import READINESS, Changes, of_session
+from .._changes import READINESS, Changes
 from .._deadlines import Deadline
-from .._events import E, SessionExtend
+from .._events import E
 from .._messages import Answer
 from .._queues import Lane
-from .._session_views import page_of
 from .streams import Stream
 from .transport import AsyncTransport
 
@@ -22,10 +20,9 @@ class AsyncWatch(Generic[E]):
     Unavailable, you can continue iterating without losing a change. A forked process continues independently of its
     parent."""
 
-    def __init__(self, transport: AsyncTransport, changes: Changes[E], expand: bool = False):
+    def __init__(self, transport: AsyncTransport, changes: Changes[E]):
         self._transport = transport
         self._changes = changes
-        self._expands = expand
         self._stream = Stream(transport)
 
     async def __aenter__(self) -> Self:
@@ -47,24 +44,7 @@ class AsyncWatch(Generic[E]):
         events = self._changes.events
         while not events:
             await self._receive()
-        if self._expands and isinstance(batch := events[0], SessionExtend):
-            # The batch stays queued until its page is read, so a failure or a cancellation loses nothing.
-            expanded = await self._expanded(batch)
-            events.popleft()
-            events.extendleft(reversed(expanded))
         return events.popleft()
-
-    async def _expanded(self, batch: SessionExtend) -> list[E]:
-        indexes = batches.next_indexes(batch)
-        page, has_more = await self._transport.call(page_of(batch.session, indexes))
-        if page is not None and page.epoch > batch.revision:
-            # The log has been truncated or replaced since, so its history decides which entries are the batch's.
-            async with AsyncWatch(self._transport, of_session(batch.session, None, batch.id)) as history:
-                async for change in history:
-                    indexes = batches.surviving(indexes, change)
-                    if not indexes or change.revision >= page.epoch:
-                        break
-        return cast(list[E], batches.expanded(batch, page, has_more, indexes))
 
     async def _receive(self) -> None:
         """Takes what comes next, or finds another node."""

@@ -1,33 +1,30 @@
 """Operations on a session log."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from math import inf
+from typing import TypeVar
 
 from .. import _attachments as attachments
-from .. import _json
 from .. import _session_views as views
 from .. import _session_writes as writes
 from .. import _sessions as sessions
 from .._cluster import Cluster
-from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged
-from .._lease import Claim
+from .._errors import Forbidden, InvalidRequest, RaftdError, SessionChanged
+from .._lease import Claim, with_header
 from .._messages import Answer, Call
 from .._session_views import PAGE_ENTRIES, KnownIds, SessionContents, View
-from .._session_writes import MAX_ENTRIES, Message, StaleStage, Write, WriteResult
-from .._sessions import UNSET, Entry, SessionInfo, Unset, entry_of
-from .._stages import Stage, is_too_large, parts
-from .steps import Cleanup, Retries, Steps, answer_to, fenced, read_pages
+from .._session_writes import MAX_ENTRIES, Inspection, Message, StaleStage, Write, WriteResult
+from .._sessions import Entry, SessionInfo, Unset, entry_of
+from .._stages import Stage, batched, is_too_large, parts
+from .steps import Cleanup, Retries, Steps, answer_to, fenced, read_pages, unless
+
+T = TypeVar("T")
 
 CATCH_UP_ENTRIES = 50
 """The first page of a reader that has seen the log before."""
-MESSAGE_OVERHEAD_BYTES = 27
-"""What a node adds to the size of a message's id and data."""
-PROBE_OVERHEAD_BYTES = 28
-"""The same for the code of the step that `check_capacity` sends."""
-IMPOSSIBLE_INDEX = 2**53 - 1
 
 
 class Log:
@@ -84,14 +81,24 @@ class Log:
 
         return self.write_with(commit, change, lease, revision)
 
+    def write_and_release(self, change: Write, revision: int, claim: str | None) -> Steps[WriteResult]:
+        """Like `write`, and atomically ends the lease with this claim. Raises LeaseLost if that has ended already."""
+
+        def commit(body: bytes) -> Steps[WriteResult]:
+            call = writes.write(self.name, body, revision)
+            return answer_to(with_header(call, "End-Lease", claim) if claim else call)
+
+        return self.write_with(commit, change, None, revision)
+
     def write_with(
         self,
-        commit: Callable[[bytes], Steps[WriteResult]],
+        commit: Callable[[bytes], Steps[T]],
         change: Write,
         lease: Claim | str | None,
         revision: int | None,
         checkpoint: Callable[[], None] = lambda: None,
-    ) -> Steps[WriteResult]:
+        is_dry_run: bool = False,
+    ) -> Steps[T]:
         """`commit` sends the body of the one request that changes the log. Entries that exceed it are staged first, if
         the log is at `revision`. `checkpoint` is called after each staged part, and raises to abandon the write."""
         if len(change.append) <= MAX_ENTRIES:
@@ -116,13 +123,14 @@ class Log:
                     yield from _add(stage, offset, part, lease)
                     offset += len(part)
                     checkpoint()
-                return (yield from commit(replace(change, stage=stage.id).body))
+                result = yield from commit(replace(change, stage=stage.id).body)
+                if is_dry_run:
+                    yield from _discard(stage)
+                return result
             except GeneratorExit:
                 raise
             except BaseException as error:
-                # RuntimeError: the client is closed.
-                with suppress(RaftdError, RuntimeError):
-                    yield Cleanup(stage.discard())
+                yield from _discard(stage)
                 if not isinstance(error, StaleStage):
                     raise
             yield retries.pause()
@@ -156,57 +164,24 @@ class Log:
     def check_size(self, entry: bytes) -> Steps[None]:
         """Raises InvalidRequest above --max-append-size. Other errors are left to the real write."""
         try:
-            yield from answer_to(writes.size_probe(self.name, b'{"append":[%b]}' % entry))
+            yield from answer_to(writes.dry_run(self.name, b'{"append":[%b]}' % entry))
         except RaftdError as error:
             if isinstance(error, InvalidRequest) and is_too_large(error):
                 raise
 
-    def check_write(self, change: Write) -> Steps[None]:
-        """Changes nothing, and raises what `write` would, except for its condition and --max-session-size."""
-        yield from self._check_request(change)
-        # Nodes check the state's size before they look for the stage.
-        state = Write(set=change.set, unset=change.unset, stage=Stage(self.name, 0).id)
-        with suppress(StaleStage, LogClosed, LogHasWriter):
-            yield replace(writes.write(self.name, state.body), needs_key=False)
+    def try_write(self, change: Write, revision: int | None, must_exist: bool) -> Steps[Inspection | None]:
+        """A dry run in one request, which also reads the log's info. None if that request is rejected."""
+        if len(change.append) > MAX_ENTRIES:
+            return None
+        call = writes.dry_run(self.name, change.body, revision, must_exist)
+        checked = yield from unless(lambda answer: 400 <= answer.status < 500 or answer.status == 507, call)
+        return checked if checked and checked.is_complete else None
 
-    def growth(self, change: Write, head: SessionContents) -> Steps[int]:
-        """The bytes that the write adds to the log's size. 0 if it removes steps, whose size is not computed."""
-        state = {name: value for name, value in head.state.items() if name not in change.unset} | dict(change.set)
-        growth = size_of(change.append) + _state_size(state) - _state_size(head.state)
-        if change.truncate is not None and change.truncate < head.next_index:
-            removed = (yield from self.read(last=head.next_index - change.truncate)).entries
-            if any(each.output_heap for each in removed):
-                return 0
-            growth -= size_of([Message(each.data, each.id) for each in removed])
-        return growth
-
-    def check_capacity(self, growth: int) -> Steps[None]:
-        """Raises InvalidRequest if these bytes would exceed --max-session-size. It changes nothing: nodes check that
-        limit before the index of a step. Other errors, and a growth below a step's size, are left to the real write."""
-        length = growth - PROBE_OVERHEAD_BYTES - _varint_size(growth - PROBE_OVERHEAD_BYTES)
-        if length <= 0:
-            return
-        step = sessions.append(self.name, UNSET, code=" " * length, output_heap="-", expected_index=IMPOSSIBLE_INDEX)
-        try:
-            yield replace(step, needs_key=False)
-        except RaftdError as error:
-            if isinstance(error, InvalidRequest) and error.code == "log_too_large":
-                raise
-
-    def _check_request(self, change: Write) -> Steps[None]:
-        """Entries that `write` would stage are checked in parts."""
-        if len(change.append) <= MAX_ENTRIES:
-            try:
-                with suppress(SessionChanged):
-                    yield writes.size_probe(self.name, change.body)
-                return
-            except InvalidRequest as error:
-                if not is_too_large(error) or len(change.append) < 2:
-                    raise
-        middle = len(change.append) // 2
-        for part in change.append[:middle], change.append[middle:]:
-            yield from self._check_request(Write(append=part))
-        yield from self._check_request(replace(change, append=()))
+    def check_write(self, change: Write) -> Steps[Inspection]:
+        """Changes nothing, and raises what `write` would without a condition."""
+        return self.write_with(
+            lambda body: answer_to(writes.dry_run(self.name, body)), change, None, None, is_dry_run=True
+        )
 
     def delete_attached(self) -> Steps[None]:
         """Deletes the replies and the paused run of a conversation. Most logs have none, which costs no write."""
@@ -245,25 +220,6 @@ class Log:
                 yield retries.pause()
 
 
-def size_of(messages: Sequence[Message]) -> int:
-    """The bytes that they take in a log."""
-    ids = sum(_stored_size(each.id) for each in messages if each.id)
-    return ids + sum(MESSAGE_OVERHEAD_BYTES + _stored_size(_json.dumps(each.data)) for each in messages)
-
-
-def _state_size(state: Mapping[str, object]) -> int:
-    return sum(_stored_size(name) + _stored_size(_json.dumps(value)) for name, value in state.items())
-
-
-def _stored_size(text: str) -> int:
-    length = len(text.encode())
-    return _varint_size(length) + length
-
-
-def _varint_size(number: int) -> int:
-    return max(1, (number.bit_length() + 6) // 7)
-
-
 def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, bool]]:
     """Reads an absent log as an empty one at revision 0."""
 
@@ -275,12 +231,19 @@ def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, b
 
 
 def _add(stage: Stage, offset: int, part: list[bytes], lease: Claim | str | None) -> Steps[None]:
-    """The cluster's --max-append-size is unknown, so a part that exceeds it is halved."""
+    """Splits a part that exceeds the node's --max-append-size."""
     try:
         return (yield from fenced(stage.add(offset, part), lease))
     except InvalidRequest as error:
         if not is_too_large(error) or len(part) == 1:
             raise
-    middle = len(part) // 2
-    yield from _add(stage, offset, part[:middle], lease)
-    yield from _add(stage, offset + middle, part[middle:], lease)
+        limit = min(error._fields.get("limit", inf), sum(map(len, part)) / 2)
+    for each in batched(((entry, len(entry)) for entry in part), limit):
+        yield from _add(stage, offset, each, lease)
+        offset += len(each)
+
+
+def _discard(stage: Stage) -> Steps[None]:
+    # RuntimeError: the client is closed.
+    with suppress(RaftdError, RuntimeError):
+        yield Cleanup(stage.discard())

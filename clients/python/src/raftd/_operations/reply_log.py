@@ -15,15 +15,24 @@ from .. import _pending as pending
 from .. import _replies as replies
 from .. import _session_writes as writes
 from .._ciphers import ENCRYPTED, missing_cipher, seal, unseal, unseal_entries
-from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, RaftdError, SessionChanged, Unavailable
+from .._errors import (
+    Forbidden,
+    InvalidRequest,
+    LeaseLost,
+    LogClosed,
+    LogHasWriter,
+    RaftdError,
+    SessionChanged,
+    Unavailable,
+)
 from .._jobs.layout import Layout, NewJob, ReplyLink
-from .._lease import Lease
+from .._lease import Lease, claim_for
 from .._pending import DECISIONS, NEXT, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
-from .._session_views import SessionContents
-from .._session_writes import Message, Write, closure
-from .._sessions import SessionInfo
-from .log import Log, size_of
+from .._session_views import SessionContents, head_of
+from .._session_writes import Inspection, Message, Write, closure
+from .._sessions import UNSET, SessionInfo
+from .log import Log
 from .reply_questions import Questions
 from .steps import Retries, Steps, answer_to
 
@@ -78,12 +87,15 @@ class ReplyLog:
             queued = Write(set=job_state, ttl=ttl)
         retries = Retries(self.chat.cluster, subject)
         has_log = False
+        # A framework's write depends on what the conversation has. The dry run of a repeated start may be rejected.
+        checked = None if self.framework else (yield from self.chat.try_write(question, if_revision, if_exists))
         try:
             while True:
-                chat = yield from self.chat.read(last=1)
+                chat = head_of(checked.info) if checked else (yield from self.chat.read(last=1))
                 current = replies.pointer_of(chat.state)
                 # In this order: while the log is open, only the pointer shows an earlier attempt's success.
-                info = yield from self.log.info()
+                # If no check can fail any more, the log's creation finds out whether it exists.
+                info = None if checked and checked.limit is None else (yield from self.log.info())
                 if self.id in (current, pending.waiting_id(chat.state)) or (info and info.closed):
                     return
                 if if_revision not in (None, chat.revision) or (if_exists and not chat.revision):
@@ -95,7 +107,7 @@ class ReplyLog:
                     write = yield from self._questions(self.framework).with_ttl(question, chat, may_add, ttl)
                 write = pending.deferred(write, chat) if must_wait else write
                 if previous := pending.waiting_id(chat.state) if must_wait else current:
-                    yield from self._sibling(previous)._check_successor(write, chat)
+                    yield from self._sibling(previous)._check_successor(write, chat, checked)
                 with suppress(SessionChanged):
                     if info is None:
                         yield from self.log.write(Write(set={**state, **queued.set}, ttl=ttl), 0)
@@ -105,12 +117,17 @@ class ReplyLog:
                     has_log = True
                     if must_wait and previous:
                         yield from self._sibling(previous).end("superseded", None)
-                    revision = chat.revision if must_wait else (yield from self._supersede(chat, if_revision))
+                    revision: int | None = chat.revision
+                    if current and not must_wait:
+                        revision = yield from self._sibling(current)._supersede(write, chat, if_revision is not None)
+                        if revision is None:
+                            return
                     # Superseding may add a pending message, so it takes another round.
                     if must_wait or not (self.framework and current):
                         yield from self.chat.write(write, revision)
                         return
                     if_revision = None if if_revision is None else revision
+                checked = None
                 yield retries.pause()
         except Exception as error:
             if has_log and not isinstance(error, Unavailable) and not getattr(error, "outcome_unknown", False):
@@ -133,18 +150,19 @@ class ReplyLog:
         info = (yield from self._sibling(current).log.info()) if self.framework and current else None
         return info is not None and info.closed is None and replies.is_decided(info.state)
 
-    def _check_successor(self, write: Write, chat: SessionContents) -> Steps[None]:
+    def _check_successor(self, write: Write, chat: SessionContents, checked: Inspection | None) -> Steps[None]:
         """Changes nothing, and raises what the write would after this reply is superseded."""
-        yield from self.chat.check_write(write)
-        growth = yield from self.chat.growth(write, chat)
-        if write.truncate is None or write.truncate > chat.next_index:
-            info = yield from self.log.info()
-            if partial := (yield from self._message(ReplyInfo("superseded"), (info and info.state) or {})):
+        limit = (checked or (yield from self.chat.check_write(write))).limit
+        if limit is None or (write.truncate is not None and write.truncate <= chat.next_index):
+            return
+        info = yield from self.log.info()
+        if partial := (yield from self._message(ReplyInfo("superseded"), (info and info.state) or {})):
+            try:
+                yield from self.chat.check_write(Write(append=[partial]))
+            except InvalidRequest:
                 # One that does not fit is dropped.
-                with suppress(InvalidRequest):
-                    yield from self.chat.check_capacity(size := size_of([partial]))
-                    growth += size
-        yield from self.chat.check_capacity(growth)
+                return
+            yield from self.chat.check_write(replace(write, truncate=None, append=[partial, *write.append]))
 
     def _sibling(self, id: str) -> "ReplyLog":
         return ReplyLog(self.chat, self._conversation, id, self.framework)
@@ -169,22 +187,33 @@ class ReplyLog:
         count = pending.waiting_count(chat.state)
         return [Message(each.data) for each in (yield from self.chat.read(last=count)).entries] if count else []
 
-    def _supersede(self, chat: SessionContents, if_revision: int | None) -> Steps[int]:
-        """Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it."""
-        if (id := replies.pointer_of(chat.state)) is None:
+    def _supersede(self, write: Write, chat: SessionContents, is_conditional: bool) -> Steps[int | None]:
+        """Ends this reply. Returns None if it has also made its successor's `write`, and otherwise the conversation's
+        revision, if nothing but the end has changed it."""
+        if is_conditional and (yield from self.chat.read(last=1)).revision != chat.revision:
             return chat.revision
-        before = yield from self.chat.read(last=1)
-        if if_revision is not None and before.revision != chat.revision:
-            return chat.revision
-        previous = self._sibling(id)
-        if replies.pointer_of(before.state) == id:
-            yield from previous.stop("superseded", None)
-        yield from previous.outcome()
+        ending = Write(close=closure(replies.close_reason("superseded", None), stopped=True))
+        with suppress(SessionChanged, LeaseLost):
+            close = writes.write(self.log.name, ending.body, must_exist=True)
+            closed = yield from answer_to(writes.inspected(self.log.name, close, is_dry_run=False))
+            if (yield from self._hand_over(closed, write, chat)):
+                return None
+        yield from self.outcome()
         after = yield from self.chat.read(last=1)
         added = after.next_index - chat.next_index
-        has_same_entries = after.epoch == chat.epoch and (added == 0 or [added, id] == [1, _last_id(after)])
-        has_same_state = POINTER not in after.state and after.state | {POINTER: id} == chat.state
+        has_same_entries = after.epoch == chat.epoch and (added == 0 or [added, self.id] == [1, _last_id(after)])
+        has_same_state = POINTER not in after.state and after.state | {POINTER: self.id} == chat.state
         return after.revision if has_same_entries and has_same_state else chat.revision
+
+    def _hand_over(self, closed: Inspection, write: Write, chat: SessionContents) -> Steps[bool]:
+        """Settles this reply with its successor's write, which also fences its job. False if it may leave a message."""
+        info = None if self.framework else closed.info
+        if not (info and info.closed and info.closed.stopped) or (info.state or {}).get("keep_partial"):
+            return False
+        yield from self._release(info, ends_writer=closed.lease_token is UNSET)
+        claim = claim_for(self.log.name, closed.lease_token) if isinstance(closed.lease_token, int) else None
+        yield from self.chat.write_and_release(write, chat.revision, claim)
+        return True
 
     def end(self, status: ReplyStatus, reason: str | None, revision: int | None = None) -> Steps[ReplyInfo]:
         """Stops an open reply, if its log is at `revision`, and settles it."""
@@ -290,14 +319,14 @@ class ReplyLog:
         yield from self._remove_pointer(chat, [], info)
         return outcome
 
-    def _release(self, info: SessionInfo) -> Steps[SessionInfo]:
+    def _release(self, info: SessionInfo, ends_writer: bool = True) -> Steps[SessionInfo]:
         """Gives a closed log its final TTL, and fences the job of an incomplete reply."""
         state = info.state or {}
         if state.get("log_ttl", info.ttl) != info.ttl:
             yield from self.log.write(Write(ttl=state["log_ttl"]))
             info = replace(info, ttl=state["log_ttl"])
         if replies.outcome_of(info).status != "complete":
-            yield from self._fence(state.get("leases", []))
+            yield from self._fence(state.get("leases", []), ends_writer)
         return info
 
     def _remove_pointer(self, chat: SessionContents, messages: list[Message], info: SessionInfo | None) -> Steps[None]:
@@ -334,8 +363,8 @@ class ReplyLog:
             message["content"] = seal(self.cipher, text)
         return pending.partial_entry(self.id, message, ENCRYPTED in state) if text.strip() else None
 
-    def _fence(self, held: list[tuple[str, int]]) -> Steps[None]:
-        writer = yield from answer_to(leases.holder(self.log.name, None, 0.0))
+    def _fence(self, held: list[tuple[str, int]], ends_writer: bool) -> Steps[None]:
+        writer = (yield from answer_to(leases.holder(self.log.name, None, 0.0))) if ends_writer else None
         for name, token in held if writer is None else [*held, (writer.lease, writer.token)]:
             yield from answer_to(leases.release(name, token, inf))
 

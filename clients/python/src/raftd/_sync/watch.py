@@ -3,16 +3,14 @@
 """Changes as they happen."""
 
 from dataclasses import replace
-from typing import Generic, Self, cast
+from typing import Generic, Self
 
-from .. import _batches as batches
 from .._attempts import Reply, Send
-from .._changes import READINESS, Changes, of_session
+from .._changes import READINESS, Changes
 from .._deadlines import Deadline
-from .._events import E, SessionExtend
+from .._events import E
 from .._messages import Answer
 from .._queues import Lane
-from .._session_views import page_of
 from .streams import Stream
 from .transport import Transport
 
@@ -24,10 +22,9 @@ class Watch(Generic[E]):
     Unavailable, you can continue iterating without losing a change. A forked process continues independently of its
     parent."""
 
-    def __init__(self, transport: Transport, changes: Changes[E], expand: bool = False):
+    def __init__(self, transport: Transport, changes: Changes[E]):
         self._transport = transport
         self._changes = changes
-        self._expands = expand
         self._stream = Stream(transport)
 
     def __enter__(self) -> Self:
@@ -49,24 +46,7 @@ class Watch(Generic[E]):
         events = self._changes.events
         while not events:
             self._receive()
-        if self._expands and isinstance(batch := events[0], SessionExtend):
-            # The batch stays queued until its page is read, so a failure or a cancellation loses nothing.
-            expanded = self._expanded(batch)
-            events.popleft()
-            events.extendleft(reversed(expanded))
         return events.popleft()
-
-    def _expanded(self, batch: SessionExtend) -> list[E]:
-        indexes = batches.next_indexes(batch)
-        page, has_more = self._transport.call(page_of(batch.session, indexes))
-        if page is not None and page.epoch > batch.revision:
-            # The log has been truncated or replaced since, so its history decides which entries are the batch's.
-            with Watch(self._transport, of_session(batch.session, None, batch.id)) as history:
-                for change in history:
-                    indexes = batches.surviving(indexes, change)
-                    if not indexes or change.revision >= page.epoch:
-                        break
-        return cast(list[E], batches.expanded(batch, page, has_more, indexes))
 
     def _receive(self) -> None:
         """Takes what comes next, or finds another node."""

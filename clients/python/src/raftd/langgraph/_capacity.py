@@ -4,7 +4,6 @@ A full cluster rejects each transaction that contains a put, even one that would
 """
 
 import logging
-import re
 from dataclasses import replace
 from typing import Any, TypeVar
 
@@ -57,7 +56,7 @@ def explained(error: Exception, request: Request) -> Exception:
         subject = "threads in session logs need" if resource == "sessions" else "needs"
         message = f"LangGraph {subject} a token with {rule(resource)}: {error}"
         return Forbidden(message, outcome_unknown=error.outcome_unknown)
-    if type(error) is not RaftdError or "--max-state-size" not in str(error):
+    if type(error) is not RaftdError or error._fields.get("code") != "quota_exceeded":
         return error
     return RaftdError(
         "the cluster has reached its state limit. Free space with saver.prune(thread_ids), then call saver.migrate() "
@@ -67,10 +66,9 @@ def explained(error: Exception, request: Request) -> Exception:
 
 
 def _denied_resource(error: Forbidden, request: Request) -> str | None:
-    """The message decides, since a write to a log also puts keys. The response to a HEAD has none."""
-    text = request.path if request.method == "HEAD" else str(error)
-    match = re.search(r"(?:^/v1/|may not [a-z ]+ )(kv|sessions|heaps)/", text)
-    return match[1] if match else None
+    """A write to a log also puts keys, so the path decides only for a HEAD, whose response has no body."""
+    resource = request.path.split("/")[2] if request.method == "HEAD" else error._fields.get("resource")
+    return resource if resource in ("kv", "sessions", "heaps") else None
 
 
 def _returning_full(call: Call[Any]) -> Call[Any]:

@@ -1,9 +1,10 @@
 """How large the writes to a log may be."""
 
 import json
-import re
 from dataclasses import dataclass
 from math import inf
+
+from ... import RaftdError
 
 
 @dataclass
@@ -17,8 +18,8 @@ class Sizes:
 
     def learn(self, error: Exception) -> float:
         """Records and returns the limit that the error names. Infinity if it names none."""
-        match = re.search(r"--max-append-size allows (\d+)", str(error))
-        limit = int(match[1]) if match else inf
+        fields = error._fields if isinstance(error, RaftdError) else {}
+        limit: float = fields["limit"] if fields.get("option") == "--max-append-size" else inf
         self.limit = min(self.limit, limit)
         return limit
 
