@@ -1,7 +1,7 @@
 """The tests of a release that must fail now, from Tests/Released/VERSION/client-tests.toml.
 
 Each table has `tests`, a list of `FILE::TEST`; a name without parameters stands for all of them. It applies to the
-current clients, and with `own_clients = true` also to those of the release.
+current clients, or with `own_clients = true` to those of the release.
 
     [[corrected]]    `wrong_result`: what the release returned or did, which the tests expect
     [[added]]        `addition`: the new field or accepted input, whose absence the tests assert
@@ -45,7 +45,7 @@ def load(release: str, *, own_clients: bool) -> list[Expectation]:
             for kind, tables in document.items()
             for table in tables
             for test in table["tests"]
-            if table.get("own_clients") or not own_clients
+            if table.get("own_clients", False) == own_clients
         ]
     except KeyError as error:
         raise ValueError(f"{path}: {error} is missing or unknown; {__file__} describes the format") from None

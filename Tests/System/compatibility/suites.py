@@ -23,14 +23,22 @@ Outcomes = dict[str, Outcome]
 """By `FILE::TEST`, where FILE is relative to the client's folder `tests`. A file that cannot run fails as `FILE`."""
 
 HANG_SECONDS = {"pytest": 3600, "node": 600}
-TESTBED_FOLDERS = ["Tests/Testbed", "Tests/Support", "scripts/lib"]
-"""Since release 0.8, since 0.6, and before."""
 SUITES = {
     "python": ["test_*.py", "frameworks/test_*.py"],
     "langgraph": ["langgraph_saver/test_*.py"],
     "agent-sdks": ["agent_sdks/test_*.py"],
+    "jobs": ["jobs/test_*.py", "copying/test_*.py"],
     "javascript": ["*.test.js"],
 }
+PUBLIC = [
+    *(f"test_{name}.py" for name in ("readme", "examples", "agents_guide", "client", "feed", "log_outcomes")),
+    *(f"{folder}/test_manual.py" for folder in ("agent_sdks", "copying", "jobs")),
+    "*/test_*guide.py",
+    *(f"frameworks/test_{name}.py" for name in ("chat_worker", "streamlit")),
+    "client.test.js",
+    "conversations.test.js",
+]
+"""The tests that run the manual's programs, or use only public names. The others depend on private code."""
 
 
 def find(checkout: Path, patterns: Sequence[str]) -> list[str]:
@@ -52,17 +60,16 @@ def _run_python(checkout: Path, files: list[str], log: Path) -> Outcomes:
     client = checkout / "clients/python"
     report = log.with_suffix(".xml")
     report.unlink(missing_ok=True)
-    project = client if "[tool.pytest" in (client / "pyproject.toml").read_text() else checkout
-    testbed = next(checkout / folder for folder in TESTBED_FOLDERS if (checkout / folder / "testbed").is_dir())
-    command = pytest_command(project, "xdist", "main_module")
+    command = pytest_command(checkout, "xdist", "main_module")
     command += [f"--rootdir={client}", "--tb=short", "--continue-on-collection-errors", f"--junit-xml={report}"]
     command += [f"--basetemp={log.with_suffix('.data')}", "-o", "tmp_path_retention_policy=failed"]
     command += ["-n", "2", "--dist=loadfile"] if len(files) > 1 else []
     # Naming a file would also select its nightly tests, which repeat others at sizes beyond this check's limits.
     command += ["-m", "not nightly"]
     command += [f"tests/{file}" for file in files]
-    # Some seeds make the random tests of 0.5 and 0.6 attempt a replay that LangGraph rejects with any saver.
-    variables = pytest_environment(raftd=client / "src", testbed=testbed) | {"RAFTD_TEST_SEED": "497228"}
+    variables = pytest_environment(raftd=client / "src", testbed=checkout / "Tests/Testbed")
+    # The expected failures may depend on the seed.
+    variables["RAFTD_TEST_SEED"] = "497228"
     _run(command, client, variables, log, HANG_SECONDS["pytest"])
     # The nodes' preallocated segments take up to 7 GB per suite. Their log files stay.
     for segments in list(log.with_suffix(".data").rglob("raft_log")):

@@ -1,5 +1,5 @@
-"""The client tests of the last release, against the current server: with the current clients, and with the
-release's own. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
+"""The client tests of the last release, against the current server: all with the release's own clients, and those of
+documented behaviour with the current ones. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
 
 import shutil
 import warnings
@@ -16,22 +16,20 @@ from .expectations import Expectation
 
 RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
-SHORT = {"current": ["test_client.py", "test_replace.py", "client.test.js"], "own": ["test_feed.py"]}
+SHORT = {"current": ["test_client.py", "client.test.js"], "own": ["test_feed.py"]}
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
-    pytest.param(clients, files, id=f"short-{clients}", marks=pytest.mark.extended) for clients, files in SHORT.items()
-] + [
-    pytest.param(clients, patterns, id=f"full-{clients}-{suite}", marks=NIGHTLY)
-    for clients in ("current", "own")
-    for suite, patterns in suites.SUITES.items()
+    *(pytest.param(each, files, id=f"short-{each}", marks=pytest.mark.extended) for each, files in SHORT.items()),
+    *(pytest.param("own", files, id=f"full-own-{suite}", marks=NIGHTLY) for suite, files in suites.SUITES.items()),
+    pytest.param("current", suites.PUBLIC, id="full-current", marks=NIGHTLY),
 ]
 
 
 def prepare(release, clients, folder):
     checkout = check_out(release, folder / "checkout")
-    if (packages := checkout / "Tests/Testbed/testbed/packages.py").exists():
-        # It would reject .venv as soon as a pinned version has changed.
-        packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
+    # It would reject .venv as soon as a pinned version has changed.
+    packages = checkout / "Tests/Testbed/testbed/packages.py"
+    packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
     # The release's fixtures repeat flags to override them.
     shutil.copy(REPOSITORY / "Tests/Testbed/testbed/node.py", checkout / "Tests/Testbed/testbed")
     if clients == "current":
