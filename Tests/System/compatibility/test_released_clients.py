@@ -17,6 +17,7 @@ from .expectations import Expectation
 RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "client.test.js"], "own": ["test_feed.py"]}
+GROUPS = {"agent_sdks/test_file_applications.py": "applications", "copying/test_manual.py": "benchmarks"}
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
     *(pytest.param(each, files, id=f"short-{each}", marks=pytest.mark.extended) for each, files in SHORT.items()),
@@ -36,6 +37,8 @@ def prepare(release, clients, folder):
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)
             shutil.copytree(REPOSITORY / path, checkout / path)
+        # Its automatic fixtures patch private names.
+        (checkout / "clients/python/tests/langgraph_saver/conftest.py").unlink()
     return checkout
 
 
@@ -68,9 +71,9 @@ def test_exactly_the_listed_tests_fail(clients, patterns, tmp_path):
     checkout = prepare(RELEASE, clients, tmp_path)
     files = suites.find(checkout, patterns)
     assert files
-    if "agent_sdks/test_file_applications.py" in files:
-        # The release's own `require` installs nothing.
-        require("applications")
+    # The release's own `require` installs nothing.
+    for file in GROUPS.keys() & files:
+        require(GROUPS[file])
     omitted = {file for suite in suites.SUITES.values() for file in suites.find(checkout, suite)} - set(files)
     listed = [each for each in expectations.load(RELEASE, own_clients=clients == "own") if each.file not in omitted]
     found = violations(checkout, files, listed)
