@@ -1,9 +1,11 @@
 """Only the clients' own attachments are hidden, and deleted with their conversation."""
 
+from collections.abc import Callable
 from uuid import uuid4
 
 import pytest
 from raftd import Client
+from testbed.cluster import Cluster
 from testbed.node import Node
 
 OWN = ["news", "paused", "paused/1", "paused-ads", "replies", "replies/1", "replies-old", "news/@raftd/paused"]
@@ -37,4 +39,14 @@ def test_each_stored_kind_is_recognized(node: Node) -> None:
         client.session("chat/@raftd/replies/a/b").write(set={"timeout": 60.0, "keep_partial": False}, ttl=600)
         assert list(client.sessions("chat")) == ["chat"]
         client.session("chat").delete()
+        assert client.delete_sessions("chat") == 0
+
+
+@pytest.mark.parametrize("flags", [[], ["--max-format=9"]])
+def test_a_conditional_delete_takes_the_replies_along(new_cluster: Callable[..., Cluster], flags: list[str]) -> None:
+    (cluster := new_cluster(*flags, count=1)).start()
+    with Client(cluster.nodes[0].url) as client:
+        chat = client.session("chat")
+        chat.reply("r1").start(append=["Hi"])
+        assert chat.delete(if_revision=chat.read(empty_if_absent=True).revision)
         assert client.delete_sessions("chat") == 0

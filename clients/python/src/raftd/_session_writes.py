@@ -179,8 +179,10 @@ def _result_of(answer: Answer) -> WriteResult:
     return WriteResult(document["revision"], document["epoch"], document["next_index"], document["created"], changed_at)
 
 
-def delete(session: str, revision: int | None) -> Call[bool]:
-    request = Request(f"delete session {session}", "DELETE", path_of(session), if_revision(revision))
+def delete(session: str, revision: int | None, attached: bool = False) -> Call[bool]:
+    """`attached` is for an application's own deletion. Expiry, pruning and migration leave replies and paused runs."""
+    path = path_of(session) + query(attached="true" if attached else "false")
+    request = Request(f"delete session {session}", "DELETE", path, if_revision(revision))
     return conditional(request, lambda answer: bool(answer.json()["deleted"]))
 
 

@@ -201,6 +201,19 @@ def test_the_cluster_expires_a_log_that_no_sweeper_reaches(client, monkeypatch):
     assert [entry.key for entry in client.list("langgraph/")] == ["langgraph/layout"]
 
 
+@pytest.mark.parametrize("release", ["0.11", None])
+@pytest.mark.parametrize("removal", ["sweep_ttl", "delete_for_runs", "delete_thread"])
+def test_only_an_explicit_delete_takes_the_replies_along(removal, release, client, old_client, clock):
+    kind = released(release).langgraph.RaftdSaver if release else RaftdSaver
+    put(RaftdSaver(client), config("other"), "1", run="other")
+    saver = kind(old_client if release else client, ttl={"default_ttl": 60})
+    put(saver, config(), "1", run="run")
+    (reply := client.session("langgraph/thread/@raftd/replies/r1")).write(set={"timeout": 60, "keep_partial": False})
+    clock.minutes += 100 * (removal == "sweep_ttl")
+    getattr(saver, removal)(*{"sweep_ttl": [], "delete_for_runs": [["run"]], "delete_thread": ["thread"]}[removal])
+    assert logs(client) == ["other"] and (reply.info() is None) == (removal == "delete_thread")
+
+
 def test_an_export_names_the_thread_whose_heaps_it_omits(client, old_client, node, programs, tmp_path, random):
     put(on_keys(old_client), config("large"), "1", random.randbytes(600_000))
     export = partial(raftctl, programs, "export", f"--endpoints={node.cluster_address}")

@@ -349,6 +349,8 @@ class AsyncSession:
         """Deletes the log and then its replies, and returns whether it existed. Raises SessionChanged unless it is at
         `if_revision`."""
         check(if_revision=if_revision)
-        existed = await self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)
+        existed = await self._transport.call(
+            writes.delete(self.name, if_revision, attached=True), lease, idempotency_key
+        )
         await self._transport.run(self._log.delete_attached())
         return existed

@@ -151,7 +151,7 @@ class Conversation:
 
     async def delete(self) -> bool:
         """Returns whether the log existed. The next write starts a new one."""
-        existed = await self._transport.call(writes.delete(self.name, None), self._lease())
+        existed = await self._transport.call(writes.delete(self.name, None, attached=True), self._lease())
         self._history.forget()
         self.forget()
         await self._transport.run(self._log.delete_attached())

@@ -184,7 +184,8 @@ class Log:
         )
 
     def delete_attached(self) -> Steps[None]:
-        """Deletes the replies and the paused run of a conversation. Most logs have none, which costs no write."""
+        """Deletes the replies and the paused run of a conversation, which a cluster that holds disk format 9 leaves
+        when it deletes the log. Usually there are none, which costs no write."""
         try:
             found = dict((yield from read_pages(attachments.candidates(self.name), lambda pair: pair)))
         except (Forbidden, InvalidRequest):
