@@ -1,5 +1,6 @@
 import Bytes
 import HTTP
+import Raft
 import StateMachine
 import Testing
 

@@ -81,8 +81,6 @@ import Tiers
             return logs.flatMap(\.name) + (next.map { names(after: $0, pages: pages - 1) } ?? [])
         }
         #expect(names(after: nil) == [2, 4, 1, 3])
-        // A list that began before the upgrade keeps its order.
-        #expect(names(after: Array("999:x".utf8)) == [4, 3, 2, 1])
     }
 
     @Test mutating func theLastWrittenLogIsListedFirstAfterTheClockStepsBack() throws {

@@ -198,7 +198,7 @@ extension StateMachine {
     func sessionMoment(_ index: LogIndex) -> SessionMoment {
         SessionMoment(
             revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: diskFormat >= .v7,
-            ordersByTime: diskFormat >= .v8, lead: changeOrder.lead(over: lastTimestamp))
+            lead: changeOrder.lead(over: lastTimestamp))
     }
 
     /// Like ``Operation/mayGrowState``, but a write to an existing log does not count as its creation.

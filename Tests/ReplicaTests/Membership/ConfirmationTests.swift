@@ -64,8 +64,7 @@ import Tiers
     }
 
     @Test(.slow) func nobodyIsReadyWhileNobodyReachesAnother() throws {
-        var settings = SimulationSettings()
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2000)
         for node in simulation.nodes { simulation.network.refuse(.log, from: node.place) }
         simulation.submit(.put("key", "value"), to: 0)
@@ -93,8 +92,7 @@ import Tiers
 
     /// Another leader would wait for the same disks.
     @Test(.slow) func slowDisksAreToldAndNobodyResigns() throws {
-        var settings = SimulationSettings()
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
         for follower in followers { simulation.nodes[follower].diskMicroseconds = 10_000_000...10_000_000 }
@@ -107,8 +105,7 @@ import Tiers
 
     /// A follower whose requests do not get through sends its clients elsewhere, and takes them back later.
     @Test(.slow) func aFollowerThatDoesNotReachItsLeaderIsUnready() throws {
-        var settings = SimulationSettings()
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2000)
         let follower = try simulation.roles().followers[0]
         simulation.network.refuse(.read, from: follower)

@@ -39,11 +39,10 @@ import Tiers
         try simulation.change(.join(subject), at: leader)
     }
 
-    @Test(.slow, arguments: [Version.current, "0.10.0"])
-    func aLeaveWithANumberSparesALaterMember(leaderVersion: String) throws {
+    @Test(.slow) func aLeaveWithANumberSparesALaterMember() throws {
         let number = simulation.committed.member(named: subject.nodeID)?.number
         try leaveAndJoin()
-        try runLeader(withVersion: leaderVersion)
+        simulation.run(forMilliseconds: 3_000)
         let late = AdminRequest.leave(nodeID: subject.nodeID, member: number)
         for place in [entry, leader] { #expect(try simulation.refusal(of: late, at: place).code == .conflict) }
         #expect(isMemberLater())

@@ -42,7 +42,7 @@ import Tiers
         for _ in 0..<150 {
             let place = Int.random(in: 0..<3, using: &random)
             if simulation.nodes[place].isRunning { _ = simulation.submit(.put("key", "value"), to: place) }
-            if let leader = simulation.leader, leader.replica?.acceptsWrites == false, random.chance(50) {
+            if let leader = simulation.leader, leader.replica?.acceptsWrites == false, Bool.random(using: &random) {
                 simulation.restart(leader.place)
             }
             simulation.run(forMilliseconds: UInt64.random(in: 0...(simulation.leader == nil ? 40 : 1), using: &random))

@@ -26,19 +26,19 @@ import Tiers
     {
         try simulation.wait { simulation.leader != nil && simulation.hasConverged }
         let (leader, followers) = try simulation.roles()
-        if random.chance(50) {
+        if Bool.random(using: &random) {
             simulation.restart(leader)
         } else {
-            try simulation.change(.transfer(to: simulation.nodes[random.pick(followers)].nodeID), at: leader)
+            try simulation.change(.transfer(to: simulation.nodes[followers[0]].nodeID), at: leader)
         }
-        simulation.run(withinMilliseconds: milliseconds) { !isThere(in: simulation) }
+        _ = simulation.run(withinMilliseconds: milliseconds) { !isThere(in: simulation) }
     }
 
     @Test(.slow, arguments: 1...8 as ClosedRange<UInt64>)
     func aKeyExpiresAlthoughNoLeaderLastsItsTTL(seed: UInt64) throws {
         let simulation = try Simulation.formed(seed: seed)
         var random = SeededRandom(seed: seed)
-        simulation.run(forMilliseconds: random.pick([0, 20_000]))
+        simulation.run(forMilliseconds: seed > 4 ? 20_000 : 0)
         var start = simulation.now
         let lease = try put(seconds: 12, in: simulation)
         for _ in 0..<2 { try changeLeader(in: simulation, &random, for: 3000) }

@@ -16,8 +16,7 @@ import Tiers
     }
 
     @Test func aNodeThatHasNotAppliedAChangeOfTheTokensDoesNotTrustItsOwn() throws {
-        var settings = SimulationSettings()
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
         let follower = try simulation.replica(followers[0])

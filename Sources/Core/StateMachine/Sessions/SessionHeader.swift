@@ -9,8 +9,6 @@ struct SessionMoment {
     let clock: UInt64
     /// False before the upgrade entry for disk format 7: older releases keep no headers, and would hash differently.
     let keepsHeaders: Bool
-    /// True from disk format 8 on, where an imported log has a new revision but an old time of change.
-    let ordersByTime: Bool
     /// The milliseconds by which the latest change is ahead of this entry's timestamp, after a clock went back.
     let lead: UInt64
 }

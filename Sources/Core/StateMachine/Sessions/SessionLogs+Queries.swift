@@ -19,10 +19,10 @@ extension SessionLogs {
             }
             return .summaries(named, next: next)
         case .recent(let prefix, let startAfter, let limit, let maxBytes, let withState):
-            return recent(prefix, after: startAfter, byTime: moment.ordersByTime, limit: limit, maxBytes: maxBytes) {
+            return recent(prefix, after: startAfter, limit: limit, maxBytes: maxBytes) {
                 SessionSummary($0, in: archive, at: moment, withState: withState, isHeld: isHeld)
             }
-        case .matches(let request): return search(request, loaded: loaded, byTime: moment.ordersByTime)
+        case .matches(let request): return search(request, loaded: loaded)
         case .summarized(let query, let session, let withState):
             let inner = answer(query, loaded: loaded, at: moment, isHeld: isHeld)
             if case .archived = inner { return inner }

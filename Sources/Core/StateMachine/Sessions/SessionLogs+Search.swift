@@ -18,10 +18,10 @@ extension SessionLogs {
     }
 
     /// - Complexity: O(logs with the prefix), and O(bytes) of the step unless its scan is deferred.
-    func search(_ search: SessionSearch, loaded: LoadedBlocks, byTime: Bool) -> SessionAnswer {
+    func search(_ search: SessionSearch, loaded: LoadedBlocks) -> SessionAnswer {
         let count: Int = logs.count(from: search.prefix, to: KeyOrder.end(of: search.prefix))
         guard count <= SessionQuery.maximumSorted else { return .tooMany(count: count) }
-        var (stretches, isCut): ([Stretch], Bool) = plan(search, count: count, loaded: loaded, byTime: byTime)
+        var (stretches, isCut): ([Stretch], Bool) = plan(search, count: count, loaded: loaded)
         if let unloaded = stretches.firstIndex(where: { $0.view.blocksToLoad(for: $0.indexes) != nil }) {
             // Once blocks were loaded, the step ends at the first log that has changed since.
             guard !loaded.isEmpty, stretches[..<unloaded].contains(where: { !$0.indexes.isEmpty }) else {
@@ -48,11 +48,11 @@ extension SessionLogs {
     }
 
     /// - Returns: also whether more may follow.
-    private func plan(_ search: SessionSearch, count: Int, loaded: LoadedBlocks, byTime: Bool) -> (
+    private func plan(_ search: SessionSearch, count: Int, loaded: LoadedBlocks) -> (
         [Stretch], isCut: Bool
     ) {
         let later: [SessionCursor] = newest(
-            Self.scanned.logs, of: count, from: search.prefix, after: search.start?.log, byTime: byTime)
+            Self.scanned.logs, of: count, from: search.prefix, after: search.start?.log)
         var places: [SessionSearch.Cursor] = later.map { SessionSearch.Cursor(log: $0, end: .max) }
         // A cursor is the client's, so it must not lead out of the prefix that the token may read.
         if let start = search.start, start.log.name.starts(with: search.prefix) { places.insert(start, at: 0) }

@@ -104,7 +104,7 @@ public struct Counters: Sendable {
     mutating func note(_ answer: Answer) {
         switch answer {
         case .failed(.outcomeUnknown): add(.outcomeUnknown)
-        case .failed(.unavailable): add(.unavailable)
+        case .failed(.unavailable), .failed(.upgradePending): add(.unavailable)
         case .failed(.overloaded): add(.overloaded)
         case .failed(.noSpace): add(.noSpaceAnswer)
         case .outcome(.session(.appended)): add(.entryAppended)
@@ -112,7 +112,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .changes, .session, .heap, .lease, .renewed, .revision, .snapshot,
-            .tokens,
+            .tokens, .queue, .dryRunPassed,
             .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .blocks, .done, .withRevision, .failed:
             break
         }
