@@ -28,7 +28,9 @@ WITH_TAIL, BEHIND = 1, 2
 
 
 def tiered(cases, in_ci):
-    return [pytest.param(*case, marks=[pytest.mark.extended, *[pytest.mark.ci] * (case in in_ci)]) for case in cases]
+    """Each case waits 10 s for a comparison of the states."""
+    ci, nightly = [pytest.mark.extended, pytest.mark.ci], pytest.mark.nightly(job="old-directories")
+    return [pytest.param(*case, marks=ci if case in in_ci else nightly) for case in cases]
 
 
 @pytest.fixture
