@@ -19,8 +19,6 @@ FILES = [
     "connections.py",
     "follower.py",
     "heaps.py",
-    "job_runner.py",
-    "lease_pool.py",
     "queue.py",
     "reply.py",
     "reply_events.py",

@@ -96,8 +96,8 @@ class Fleet(ExitStack):
         return [each for each in map(json.loads, lines) if wanted.items() <= each.items()]
 
     def is_drained(self) -> bool:
-        """Twice, since the counts are not a snapshot."""
-        return not any(each.waiting or each.delayed or each.running for each in (self.queue.stats() for _ in "12"))
+        stats = self.queue.stats()
+        return not (stats.waiting or stats.delayed or stats.running)
 
     def until(self, rule: int, what: str, probe: Callable[[], T | None]) -> T:
         deadline = time.monotonic() + self.patience

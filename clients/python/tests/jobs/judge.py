@@ -5,6 +5,7 @@
 3. A fatal job takes no others with it.
 4. A stopping worker takes no new job, and hands the rest back without counting an attempt.
 5. A reply whose job is queued does not time out.
+6. A time limit or a cancellation ends exactly its attempt, and fences the handler.
 
 Each episode ends with `audit`, which checks what must hold after any faults."""
 
@@ -99,8 +100,8 @@ class Judge:
         fleet.start(kind, attempts=1, lease_ttl=2 * LEASE_TTL)
         for job in jobs:
             self.started(job)
-        fleet.start(self.random.choice(KINDS), attempts=1, lease_ttl=2 * LEASE_TTL)
-        fleet.until(2, "the second worker", lambda: fleet.queue.stats().workers == 2)
+        second = fleet.start(self.random.choice(KINDS), attempts=1, lease_ttl=2 * LEASE_TTL)
+        fleet.until(2, "the second worker", lambda: fleet.events("ready", pid=second.pid))
         fleet.outage(lambda: all(fleet.events("cancelled", job=job) for job in jobs))
         for job in jobs:
             require(self.started(job, 2)["attempt"] == 1, 2, f"an outage has used up an attempt of {job}")
@@ -150,6 +151,31 @@ class Judge:
         (read,) = fleet.until(5, "the reader", lambda: fleet.events("read"))
         require(read["status"] == "open", 5, f"a queued reply is {read['status']}")
         fleet.release(front)
+
+    def time_limit(self, kind: str) -> None:
+        fleet = self.fleet
+        job = self.add(self.random.random() < 0.5, held=True, fenced=True)
+        worker = fleet.start(kind, lease_ttl=600, timeout=1, attempts=ALWAYS)
+        claim = self.started(job)["claim"]
+        require(self.started(job, 2)["attempt"] == 2, 6, "a time limit was not counted")
+        self.require_fenced(claim)
+        fleet.until(6, "the late handler to be cancelled", lambda: fleet.events("cancelled", job=job, pid=worker.pid))
+        fleet.release(job)
+
+    def cancellation(self, kind: str) -> None:
+        """The id of the cancelled job is a prefix of the other's."""
+        fleet = self.fleet
+        other = self.add(held=True, fenced=True)
+        fleet.queue.add({"held": True, "fenced": True}, id="job")
+        fleet.start(kind, lease_ttl=2 * LEASE_TTL)
+        claim = self.started("job")["claim"]
+        self.started(other)
+        require(fleet.queue.cancel("job"), 6, "a running job was not found")
+        self.require_fenced(claim)
+        fleet.until(6, "the handler to be cancelled", lambda: fleet.events("cancelled", job="job"))
+        fleet.release(other)
+        fleet.until(6, "the queue to drain", fleet.is_drained)
+        require(len(fleet.events("start", job="job")) == 1, 6, "a cancelled job has run again")
 
     def storm(self, rounds: int) -> None:
         """Each round has every kind of fault, in random order and with random jobs."""

@@ -44,10 +44,9 @@ async def until(probe: Callable[[], Awaitable[object]]) -> None:
 
 
 async def drained(queue: AsyncQueue) -> bool:
-    """Every job that is left has failed, or is delayed. A job may move while it is counted, but its record does not."""
+    """Every job that is left has failed, or is delayed."""
     stats = await queue.stats()
-    records = await keys(queue, "jobs/")
-    return not (stats.waiting or stats.running) and len(records) == stats.failed + stats.delayed
+    return not (stats.waiting or stats.running)
 
 
 async def keys(queue: AsyncQueue, prefix: str = "") -> list[str]:

@@ -9,14 +9,13 @@ from uuid import uuid4
 
 import pytest
 from guide import queue_rules
-from raftd import AsyncClient, AsyncQueue, Client, Forbidden, Job, Put, RaftdError
-from raftd._jobs.layout import Progress
+from raftd import AsyncClient, AsyncQueue, Forbidden, Job, Put, RaftdError
 from replies import LONG, shown
 from secured import Closed
 from testbed.cluster import Cluster
 from testbed.programs import Programs
 
-from .support import drained, keys, run_all, until, with_queue, worker
+from .support import drained, run_all, until, with_queue, worker
 
 
 @pytest.mark.extended
@@ -31,39 +30,26 @@ async def test_fifty_workers_do_not_compete(client: AsyncClient, queue: AsyncQue
                 await queue.add(None)
                 await done.get()
 
-        async def is_ready() -> bool:
-            return len([each async for each in client.holders(f"queues/{queue.name}/")]) >= 2 * workers
-
         async with AsyncExitStack() as stack:
             for _ in range(workers):
                 own = await stack.enter_async_context(AsyncClient(*client._transport.cluster.urls, timeout=50))
                 await stack.enter_async_context(worker(own.queue(queue.name), lambda _: done.put(None), grace=LONG))
-            await until(is_ready)
             before = await client.put(queue.name, "")
             await asyncio.gather(*(produce() for _ in range(producers)))
             return await client.put(queue.name, "") - before
 
-    one, fifty = await entries_for(1), await entries_for(50)
-    print(f"{one} log entries with one worker, {fifty} with 50")
-    assert fifty <= 1.5 * one
+    # An addition, a claim and an outcome, and sometimes a claim that another worker has overtaken.
+    assert await entries_for(50) <= 100 * 4.5
 
 
 @with_queue
 async def test_workers_recover_each_orphan_once(client: AsyncClient, queue: AsyncQueue) -> None:
     root = f"queues/{queue.name}/"
-    orphan = Progress(token=1, lease="expired", worker="dead").encode()
+    orphan = '{"token": 1, "lease": "expired", "worker": "dead"}'
     for id in range(50):
         await client.transaction([], [Put(f"{root}jobs/{id}", '{"data":0}'), Put(f"{root}live/running/{id}", orphan)])
     runs = await asyncio.gather(*(run_all(queue) for _ in range(8)))
     assert Counter((job.id, job.attempt) for jobs in runs for job in jobs) == {(str(id), 2): 1 for id in range(50)}
-
-
-@with_queue
-async def test_an_unresponsive_worker_loses_its_slots(client: AsyncClient, queue: AsyncQueue) -> None:
-    live = f"queues/{queue.name}/live/"
-    await client.transaction([], [Put(f"{live}workers/stuck", "{}"), Put(f"{live}slots/stuck/0", '{"rank":-1}')])
-    await queue.add(None)
-    assert len(await run_all(queue)) == 1 and await keys(queue) == [f"{live}workers/stuck"]
 
 
 @with_queue
@@ -99,19 +85,19 @@ def test_a_worker_stops_during_an_outage(programs: Programs, tmp_path: Path, fau
 
 
 @pytest.mark.extended
-def test_a_worker_finds_the_jobs_that_a_purge_has_hidden_from_its_watch(programs: Programs, tmp_path: Path) -> None:
+def test_a_worker_continues_in_a_new_cluster(programs: Programs, tmp_path: Path) -> None:
     async def main(cluster: Cluster) -> None:
         started: asyncio.Queue[Job] = asyncio.Queue()
         async with asyncio.timeout(LONG), AsyncClient(cluster.nodes[0].url, timeout=50) as client:
             queue = client.queue("q")
             async with worker(queue, started.put):
-                await until(lambda: keys(queue, "live/slots/"))
-                # The worker does not run meanwhile.
-                cluster.restart(cluster.nodes[0])
-                with Client(cluster.nodes[0].url, timeout=50) as other:
-                    other.queue("q").add("hidden")
-                    other.purge()
-                assert (await started.get()).data == "hidden"
+                for data in "old", "new":
+                    await queue.add(data)
+                    assert (await started.get()).data == data
+                    await until(lambda: drained(queue))
+                    cluster.nodes[0].kill()
+                    cluster.nodes[0].wipe()
+                    cluster.start()
 
     with Cluster.on_free_ports(programs, tmp_path, count=1) as cluster:
         cluster.start()
@@ -119,31 +105,46 @@ def test_a_worker_finds_the_jobs_that_a_purge_has_hidden_from_its_watch(programs
 
 
 @pytest.mark.extended
-def test_a_full_cluster_finishes_and_removes_jobs(programs: Programs, tmp_path: Path) -> None:
+def test_a_full_cluster_drains(programs: Programs, tmp_path: Path) -> None:
     async def main(url: str) -> None:
-        async def fill(job: Job) -> None:
-            for size in 50_000, 2000, 0:
-                with pytest.raises(RaftdError, match="max-state-size"):
-                    for _ in range(1000):
-                        await queue.add("x" * size, id=f"filler/{uuid4()}", delay=LONG)
-            filled.append(job.id)
-
-        async def is_done() -> bool:
-            return not await keys(queue, "jobs/first")
-
-        filled: list[str] = []
         async with asyncio.timeout(LONG), AsyncClient(url, timeout=50) as client:
             queue = client.queue("q")
-            await queue.add(None, id="first")
-            async with worker(queue, fill, concurrency=1):
-                await until(is_done)
-                assert await queue.remove("filler/") and filled == ["first"]
-            await queue.add(None)
-            assert len(await run_all(queue)) == 1
+            with pytest.raises(RaftdError, match="max-state-size"):
+                for _ in range(1000):
+                    await queue.add("x" * 20_000)
+            for size in 20_000, 1000, 0:
+                with pytest.raises(RaftdError, match="max-state-size"):
+                    for _ in range(1000):
+                        await client.put(uuid4().hex, "x" * size)
+            waiting = (await queue.stats()).waiting
+            assert len(await run_all(queue)) == waiting > 0
+            assert await queue.add(None)
 
     with Cluster.on_free_ports(programs, tmp_path, ["--max-state-size=2MiB"], count=1) as cluster:
         cluster.start()
         asyncio.run(main(cluster.nodes[0].url))
+
+
+def test_a_worker_waits_for_format_10(programs: Programs, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    async def main(cluster: Cluster) -> None:
+        started: asyncio.Queue[Job] = asyncio.Queue()
+        node = cluster.nodes[0]
+        async with asyncio.timeout(LONG), AsyncClient(node.url, timeout=50) as client:
+            queue = client.queue("q")
+            await client.session("chat").reply("r").start(job=queue.job("stored"))
+            with node.client(node.client_port, LONG) as http:
+                rejected = http.request("DELETE", "/v1/queues/q/jobs/a")
+            assert (rejected.status, rejected.json()["code"]) == (503, "upgrade_pending")
+            async with worker(queue, started.put):
+                await until(lambda: asyncio.sleep(0, "format 10" in caplog.text))
+                assert (await queue.stats()).waiting == 1
+                node.arguments.remove("--max-format=9")
+                cluster.restart(node)
+                assert (await started.get()).data == "stored"
+
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-format=9"], count=1) as cluster:
+        cluster.start()
+        asyncio.run(main(cluster))
 
 
 def test_the_token_rules(closed: Closed) -> None:

@@ -1,21 +1,22 @@
 """The programs in the pages on job queues."""
 
-import asyncio
 import re
 import subprocess
 import sys
 from collections.abc import AsyncIterator
 from typing import Any
 
+import pytest
 from guide import REPOSITORY, pointed_at, programs, working
 from raftd import AsyncClient, AsyncQueue, Job, ReplyError
 from replies import LONG, shown
 from testbed import children, manual
 from testbed.node import Node
 
-from .support import run_all, with_queue
+from .support import drained, run_all, until, with_queue
 
 FIRST, *OTHERS = programs(REPOSITORY / "docs/agents/jobs.md")
+REFERENCE = "docs/reference/jobs.md"
 
 
 def test_the_first_program_runs_a_job_and_stops(node: Node) -> None:
@@ -48,8 +49,30 @@ async def test_a_question_is_answered_and_a_failed_job_retried(client: AsyncClie
 
 
 @with_queue
-async def test_curl_adds_a_job(client: AsyncClient, _: AsyncQueue) -> None:
-    (command,) = manual.blocks("docs/reference/jobs.md")
-    command = command.replace("http://127.0.0.1:8001", client._transport.cluster.urls[0])
-    assert b'"succeeded":true' in await asyncio.to_thread(subprocess.check_output, ["bash", "-c", command])
-    assert [(job.id, job.data) for job in await run_all(client.queue("mail"))] == [("17", {"to": "ada"})]
+async def test_a_job_schedules_its_next_run(_: AsyncClient, queue: AsyncQueue) -> None:
+    names: dict[str, Any] = {}
+    exec("\n".join(programs(REPOSITORY / REFERENCE)), names)
+    await queue.add(1, id="report")
+    assert [job.data for job in await run_all(queue, lambda job: names["report"](queue, job))] == [1]
+    assert (await queue.stats()).delayed == 1
+
+
+@pytest.mark.debian("jq")
+@with_queue
+async def test_curl_adds_and_runs_jobs(client: AsyncClient, _: AsyncQueue) -> None:
+    def command(block: str) -> list[str]:
+        return ["bash", "-c", block.replace("http://127.0.0.1:8001", client._transport.cluster.urls[0])]
+
+    async def has_retried() -> bool:
+        job = await queue._call("GET", "/jobs/bad")
+        return job["failures"] >= 2 and await drained(queue)
+
+    queue = client.queue("mail")
+    await queue.add({"to": 7}, id="bad")
+    for block in manual.blocks(REFERENCE):
+        assert block.rpartition("  # ")[2].strip() in subprocess.check_output(command(block), text=True)
+    with children.start(command(*manual.blocks(REFERENCE, "bash")), stdout=subprocess.PIPE) as script:
+        assert script.stdout and [script.stdout.readline() for _ in "12"] == [b"Welcome, ada\n"] * 2
+        await until(has_retried)
+    assert await queue.remove("bad") == 1
+    assert [each.key async for each in client.list("queues/mail/jobs/")] == []

@@ -57,7 +57,9 @@ async def test_bad_input_changes_nothing(client: AsyncClient, queue: AsyncQueue)
         lambda: queue.work(fail, lease_ttl=1e6),
         lambda: queue.work(fail, backoff=nan),
         lambda: queue.work(None),  # type: ignore[arg-type]
+        lambda: queue.work(fail, timeout=0),
         lambda: queue.remove(""),
+        lambda: queue.cancel(""),
         lambda: client.session(queue.name).reply("r").start(job=queue.job(1), log_ttl=0.5),
         lambda: client.session(queue.name).reply("r").start(job={"chat": 1}),  # type: ignore[arg-type]
     ]
@@ -119,11 +121,7 @@ async def test_any_exception_uses_an_attempt_and_spares_other_jobs(
 
     for id in [*"abc", "bad"]:
         await queue.add(None, id=id)
-    if error is SystemExit:
-        with pytest.raises(SystemExit):
-            await queue.work(handle, attempts=1, lease_ttl=LONG, grace=LONG)
-    else:
-        assert len(await run_all(queue, handle, attempts=1)) == 4
+    assert len(await run_all(queue, handle, attempts=1)) == 4
     assert [job.id async for job in queue.failed()] == ["bad"] and await drained(queue)
 
 
@@ -137,9 +135,7 @@ async def test_an_outage_in_a_handler_uses_no_attempt(_: AsyncClient, queue: Asy
             raise ExceptionGroup("tasks", [ValueError()]) from Unavailable("no node")
 
     await queue.add(None)
-    async with worker(queue, handle, attempts=1):
-        while await keys(queue, "jobs/") and not (await queue.stats()).failed:
-            await asyncio.sleep(0.05)
+    await queue.work(handle, attempts=1, lease_ttl=LONG, until_empty=True)
     assert attempts == [1, 1]
 
 
@@ -169,7 +165,7 @@ async def test_damaged_jobs_stop_no_worker(client: AsyncClient, queue: AsyncQueu
     await queue.add(None, id="good")
     for key in [
         *await keys(queue, "live/"),
-        *(f"{root}live/{kind}/x" for kind in ["ready", "running", "slots", "new"]),
+        *(f"{root}live/{kind}/x" for kind in ["ready", "running", "new"]),
     ]:
         await client.put(key, '{"failures": "many", "deaths": -1, "lease": 5, "rank": []}')
     await client.put(f"{root}live/running/y", r'{"lease": "\ud800", "token": 1, "worker": "\u0000"}')
@@ -230,7 +226,7 @@ async def test_removal_erases_a_user_and_waits_for_the_handlers(client: AsyncCli
         await has_begun.wait()
         await asyncio.gather(*(queue.add(None, id=f"ada/{number}", delay=LONG * (number % 2)) for number in range(150)))
         await queue.add(None, id="adam/kept", delay=LONG)
-        with pytest.raises(Conflict, match="ada/running is still running"):
+        with pytest.raises(Conflict, match="'ada/running' is still running"):
             await queue.remove("ada/", wait=0.2)
         may_end.set()
         assert await queue.remove("ada/") == 0
@@ -240,16 +236,63 @@ async def test_removal_erases_a_user_and_waits_for_the_handlers(client: AsyncCli
 
 @with_queue
 async def test_an_idle_worker_writes_nothing_and_keeps_no_garbage(client: AsyncClient, queue: AsyncQueue) -> None:
-    async def has_both_leases() -> bool:
-        return len([each async for each in client.holders(f"queues/{queue.name}/")]) == 2
-
-    async with worker(queue, fail):
-        await until(has_both_leases)
-        await until(lambda: keys(queue, "live/slots/"))
+    async with worker(queue, lambda _: asyncio.sleep(0)):
+        await queue.add(None)
+        await until(lambda: drained(queue))
         before = await client.put(queue.name, "")
+        await asyncio.sleep(0.2)
         gc.collect()
         objects = len(gc.get_objects())
         await asyncio.sleep(1)
         gc.collect()
         assert len(gc.get_objects()) < objects + 30
         assert await client.put(queue.name, "") == before + 1
+        assert [each async for each in client.holders(f"queues/{queue.name}/")] == []
+
+
+@pytest.mark.parametrize("concurrency", [16, 1000])
+@with_queue
+async def test_a_busy_worker_reports_and_claims_in_batches(
+    client: AsyncClient, queue: AsyncQueue, concurrency: int
+) -> None:
+    async def handle(job: Job) -> None:
+        running.add(job.id)
+        assert len(running) <= concurrency
+        await asyncio.sleep(0)
+        running.remove(job.id)
+
+    running: set[str] = set()
+    await asyncio.gather(*(queue.add(None) for _ in range(480)))
+    before = await client.put(queue.name, "")
+    await queue.work(handle, concurrency=concurrency, attempts=1, lease_ttl=LONG, until_empty=True)
+    assert await client.put(queue.name, "") - before < 480 / 4 and await keys(queue) == []
+
+
+@with_queue
+async def test_replace_changes_a_job_in_any_state(_: AsyncClient, queue: AsyncQueue) -> None:
+    async def handle(job: Job) -> None:
+        if job.data < 3:
+            assert await queue.add(job.data + 1, id="x", replace=True, lease=job.lease)
+            await asyncio.sleep(0.1)
+        steps.append((job.data, job.attempt))
+        if job.data == 2:
+            raise ReplyError
+
+    steps: list[tuple[int, int]] = []
+    await queue.add(0, id="x", delay=LONG)
+    assert await queue.add(1, id="x", replace=True)
+    await queue.work(handle, lease_ttl=LONG, until_empty=True)
+    assert steps == [(1, 1), (2, 1), (3, 1)] and await keys(queue) == []
+
+
+@with_queue
+async def test_cancel_deletes_exactly_one_job(client: AsyncClient, queue: AsyncQueue) -> None:
+    await queue.add(None, id="failed")
+    await run_all(queue, fail, attempts=1)
+    for id, delay in ("a", 0), ("a/1", 0), ("..", LONG):
+        await queue.add(None, id=id, delay=delay)
+    reply = client.session(queue.name).reply("r")
+    await reply.start(job=queue.job(None, id="reply"))
+    assert [await queue.cancel(id) for id in ["a", "a", "..", "failed", "reply"]] == [True, False, True, True, True]
+    assert (await reply.read()).status == "stopped"
+    assert [job.id for job in await run_all(queue)] == ["a/1"] and await keys(queue) == []

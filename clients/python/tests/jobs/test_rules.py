@@ -14,72 +14,65 @@ from .judge import Judge
 
 pytestmark = pytest.mark.debian("nodejs")
 NIGHTLY = pytest.mark.nightly(job="jobs")
-EPISODES = ["stall", "failure", "outage", "fatal", "deployment", "backlog"]
+EPISODES = ["stall", "failure", "outage", "fatal", "deployment", "backlog", "time_limit", "cancellation"]
 
+WORKER = "_async/worker.py"
 Edit = tuple[str, str, str]
 """A file, a regular expression, and its replacement."""
 FAULTS: dict[str, tuple[int, str, Edit, Edit]] = {
-    "an orphan is deleted": (
+    "a lost job is deleted": (
         1,
-        "stall",
-        ("_jobs/scheduler.py", r"outcomes\.after_death\(.*?\)", "outcomes.Complete()"),
-        ("queue-scheduler.js", r"afterDeath\(.*?\)", '{ kind: "complete" }'),
+        "outage",
+        (WORKER, r"RELEASE if attempt\.lease\.lost", "DONE if attempt.lease.lost"),
+        ("queue-attempt.js", r"\n    return RELEASE;", 'return { result: "done" };'),
     ),
     "a stale handler continues": (
         1,
         "stall",
-        ("_async/worker.py", r"runner\.check_lease\(\)", "pass"),
-        ("queue-runner.js", r"forwardAbort\(lease\.signal, loss\)", "() => {}"),
-    ),
-    "a requeued job keeps its lease": (
-        1,
-        "failure",
-        ("_operations/jobs.py", '"End-Lease"', '"If-Lease"'),
-        ("queue-store.js", '"End-Lease"', '"If-Lease"'),
+        (WORKER, r"attempt\.task\.cancel\(\)", "pass"),
+        ("queue-attempt.js", r"this\.#watch\(\)\.signal", "new AbortController().signal"),
     ),
     "there is no backoff": (
         2,
         "failure",
-        ("_jobs/outcomes.py", r"settings\.backoff \*", "0 *"),
-        ("queue-outcomes.js", r"= backoff \*", "= 0 *"),
+        ("_async/queue.py", r"float\(backoff\)", "0"),
+        ("queue-worker.js", r"backoff, lease_ttl", "backoff: 0, lease_ttl"),
     ),
     "the reply stays open": (
         2,
         "failure",
-        ("_operations/jobs.py", r"if link := reply_of", "if link := None and reply_of"),
-        ("queue-store.js", r"if \(!link\) return", "return"),
+        (WORKER, r'if "reply" in job:', "if False:"),
+        ("queue-worker.js", r"if \(job\.reply\)", "if (false)"),
     ),
     "an outage counts": (
         2,
         "outage",
-        ("_async/job_runner.py", r"isinstance\(lease\._reason, Unavailable\)", "False"),
-        ("queue-runner.js", r"isOutage\(reason\)", "false"),
+        (WORKER, r"outcomes\.RELEASE if attempt\.lease\.lost", '{"result": "died"} if attempt.lease.lost'),
+        ("queue-attempt.js", r"\n    return RELEASE;", 'return { result: "died" };'),
     ),
     "a shared death sets a job aside": (
         3,
         "fatal",
-        (
-            "_jobs/outcomes.py",
-            r"if progress\.alone and progress\.failures \+ deaths >= settings\.attempts",
-            "if deaths >= 2",
-        ),
-        (
-            "queue-outcomes.js",
-            r"!progress\.alone \|\| counts\.failures \+ counts\.deaths < attempts",
-            "counts.deaths < 2",
-        ),
+        (WORKER, r'if "data" in attempt\.job', 'if attempt.job["deaths"] < 2'),
+        ("queue-attempt.js", r"if \(deaths > 0\)", 'if (deaths > 1) return { result: "fatal" }; if (deaths > 0)'),
     ),
     "a stop counts": (
         4,
         "deployment",
-        ("_async/job_runner.py", r"if self\._is_handed_back or", "if False or"),
-        ("queue-runner.js", r"this\.#isHandedBack \|\| \(aborted", "(aborted"),
+        ("_jobs/outcomes.py", r'"done", "release"', '"done", "died"'),
+        ("queue-attempt.js", r'RELEASE = \{ result: "release"', 'RELEASE = { result: "died"'),
     ),
     "a queued reply times out": (
         5,
         "backlog",
-        ("_operations/reply_log.py", r" and not \(yield from _has_queued_job\(info\)\)", ""),
-        ("reply-log.js", r" && !await this\.#hasQueuedJob\(info\)", ""),
+        ("_operations/reply_log.py", r" and not \(yield from has_queued_job\(info\)\)", ""),
+        ("reply-log.js", r" && !await this\.hasQueuedJob\(info\)", ""),
+    ),
+    "a time limit counts nothing": (
+        6,
+        "time_limit",
+        (WORKER, r"str\(error\), self\._failed\(attempt, error\)", "str(error), outcomes.RELEASE"),
+        ("queue-attempt.js", r"overdue \?\? outcome", "outcome"),
     ),
 }
 

@@ -1,249 +1,322 @@
-"""A worker of a job queue. It keeps the board current, and executes what the scheduler decides."""
+"""A worker of a job queue. It claims jobs, runs them, and reports their outcomes with a later claim."""
 
+import asyncio
+import logging
+import sys
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
 from functools import partial
+from inspect import isasyncgen, isawaitable, isgenerator
 from math import inf
-from typing import Protocol
+from os import getpid
+from typing import Any
 
-from .. import _changes as changes
-from .. import _keys as keys
-from .._attempts import Wait
-from .._errors import Compacted, Forbidden, InvalidRequest, RaftdError, Unauthorized, WrongAddress
-from .._jobs.layout import Layout, wall_time
-from .._jobs.outcomes import Settings, handed_back
-from .._jobs.scheduler import Eviction, Recovery, Scheduler
+from .._errors import Forbidden, InvalidRequest, LeaseLost, RaftdError, Unauthorized, Unavailable, WrongAddress
+from .._jobs import outcomes
+from .._jobs.job import Job, JobLease
+from .._jobs.layout import Layout
 from .._lease import Lease
+from .._leases import MAX_RENEWED, renew_all, this_process
 from .._messages import new_key
-from .._operations.jobs import Jobs
-from .._transactions import Delete, Put, transaction
-from .job_runner import RETRY_SECONDS, TICK_SECONDS, Context, Handler, JobRunner, log
-from .lease_pool import LeasePool
-from .tasks import Background, Monitor, run_to_end
+from .._operations.reply_queue import QueuedReply
+from .._operations.steps import Steps
+from .._replies import Postponed, public_reason
+from .holding import guarded
+from .tasks import Background, Monitor, let_others_run, run_to_end
 from .transport import AsyncTransport
-from .watch import AsyncWatch
 
+TICK_SECONDS = 0.1
 CLEANUP_SECONDS = 1.0
-"""How long a stopping worker waits for handlers that it has cancelled."""
-REJOIN_SECONDS = 2.0
-"""After an outage, other workers get this long to register again before their jobs count as orphans."""
-MISCONFIGURED = (Unauthorized, Forbidden, WrongAddress, InvalidRequest)
+MAX_BATCH = 200
+Handler = Callable[[Job], Awaitable[object]]
+_isolated: dict[int, "Attempt"] = {}  # By process. A fatal job of one queue must not kill another's that runs alone.
 
 
-class StopEvent(Protocol):
-    def is_set(self) -> bool: ...
+@dataclass(eq=False, repr=False)
+class Attempt:
+    job: dict[str, Any]
+    lease: Lease
+    guard: AbstractContextManager[None]
+    task: Background = field(init=False)
+    is_cancellable: bool = False
+    is_cancelled: bool = False
+    deadline: float = inf  # Of the time limit, and after an interruption, of the handler's cleanup.
+    outcome: outcomes.Outcome | None = None  # Of an interruption, whatever the handler does afterwards.
+    public_reason: str = ""
 
 
+@dataclass
+class Claim:
+    count: int
+    reports: list[tuple[Attempt, outcomes.Outcome]]
+    sent_at: float
+    key: str = field(default_factory=new_key)
+
+
+@dataclass
 class Worker:
-    def __init__(self, transport: AsyncTransport, layout: Layout, handler: Handler, settings: Settings):
-        name = new_key()[:16]
-        self._transport = transport
-        self._clock = transport.cluster.clock
-        self._layout = layout
-        self._settings = settings
-        self._jobs = Jobs(transport.cluster, layout)
-        self._leases = LeasePool(transport, f"{layout.root}{name}/", settings.lease_ttl)
+    transport: AsyncTransport
+    queue: Layout
+    handler: Handler
+    terms: dict[str, Any]  # The settings that each claim sends.
+    timeout: float
+    until_empty: bool
+    is_stop_set: Callable[[], bool]
+
+    def __post_init__(self) -> None:
+        self.terms["worker"] = f"{this_process()[-100:]}-{new_key()[:8]}"
+        self._clock = self.transport.cluster.clock
         self._monitor = Monitor()
-        """Guards the following attributes."""
-        self._scheduler = Scheduler(layout, name, settings)
-        self._context = Context(transport, self._jobs, self._leases, self._scheduler, self._monitor, settings, handler)
-        self._runners: set[JobRunner] = set()
-        self._presence: Lease | None = None
-        """The lease of the key that shows this worker to the others."""
-        self._registered_at = inf
-        """The revision of that key."""
-        self._busy: set[str] = set()
-        """The kinds of background work in progress."""
-        self._tasks: set[Background] = set()
-        self._next_tick = -inf
-        self._has_news = False
-        self._has_worked = False
-        """Once the cluster has accepted this worker, it outlasts errors such as an expired token."""
-        self._is_closed = False
+        self._held: set[Attempt] = set()  # Until the cluster has their outcomes.
+        self._running: set[Attempt] = set()
+        self._alone: Attempt | None = None
+        self._reports: list[tuple[Attempt, outcomes.Outcome]] = []
+        self._claims: dict[int, Claim] = {}  # By lane. Each is retried unchanged until it has a response.
+        self._reply_updates: list[Steps[None]] = []
+        self._tasks: dict[str, Background] = {}
+        self._renew_at = self._paused_until = self._awake_at = -inf
+        self._has_backlog = self._has_worked = self._is_stopping = self._is_closed = False
+        self._last_problem = ""
         self._failure: BaseException | None = None
 
-    async def work(self, stop: StopEvent | None) -> None:
+    async def work(self, grace: float) -> None:
         try:
-            await self._schedule(lambda: self._failure or (stop and stop.is_set()))
+            await self._supervise(lambda: self._is_stopping or self._failure or self.is_stop_set(), inf)
         finally:
-            self._scheduler.is_stopping = True
-            await run_to_end(self._shut_down)
+            self._is_stopping = True
+            await run_to_end(partial(self._shut_down, grace))
         if self._failure:
             raise self._failure
 
-    async def _schedule(self, is_done: Callable[[], object], seconds: float = inf) -> None:
-        deadline = self._clock() + seconds
-        with self._monitor:
-            while not is_done() and (left := deadline - self._clock()) > 0:
-                self._has_news = False
-                self._dispatch()
-                await self._monitor.wait_for(lambda: self._has_news, min(left, TICK_SECONDS))
+    async def _shut_down(self, grace: float) -> None:
+        def is_settled() -> bool:
+            return not (self._held or self._claims or self._reply_updates) or isinstance(self._failure, Exception)
 
-    def _dispatch(self) -> None:
-        scheduler, board = self._scheduler, self._scheduler.board
-        now = self._clock()
-        self._start("watch", self._follow)
-        self._start("renew", self._leases.renew_until_closed)
-        is_registered = self._presence is not None and self._presence.is_held
-        if not is_registered or (board.revision >= self._registered_at and scheduler.worker not in board.workers):
-            if scheduler.runs or not scheduler.is_stopping:
-                self._start("register", self._register)
-        elif scheduler.worker in board.workers:
-            for run in scheduler.new_runs(now, wall_time()):
-                self._runners.add(runner := JobRunner(self._context, run))
-                self._spawn(partial(self._run, runner, run.slot.key), f"job {run.entry.id}")
-            if "offer" not in self._busy and (slots := scheduler.slot_changes()):
-                self._start("offer", partial(self._offer, slots))
-            if not (scheduler.runs or scheduler.is_stopping or self._leases.has_spare):
-                self._start("prefetch", self._prefetch)
-        if now >= self._next_tick:
-            self._next_tick = now + TICK_SECONDS
-            for runner in self._runners:
-                runner.check_lease()
-            if is_registered and not scheduler.is_stopping and (cleanups := scheduler.cleanups(now, wall_time())):
-                self._start("clean up", partial(self._clean_up, cleanups))
+        try:
+            await self._supervise(lambda: not self._running, grace)
+            for attempt in list(self._running):
+                self._interrupt(attempt, "its worker is stopping", outcomes.RELEASE)
+            await self._supervise(is_settled, CLEANUP_SECONDS + self.transport.cluster.timeout)
+        finally:
+            with self._monitor:
+                self._is_closed = True
+                self._monitor.notify_all()
+                for task in self._tasks.values():
+                    task.cancel()
+                for attempt in list(self._held):
+                    self._forget(attempt)
 
-    def _notify(self) -> None:
-        self._has_news = True
-        self._monitor.notify_all()
+    async def _supervise(self, is_done: Callable[[], object], seconds: float) -> None:
+        """Enforces the time limits and the leases, and starts the background work, also after it has failed."""
+        end = self._clock() + seconds
+        while not is_done() and (now := self._clock()) < end:
+            with self._monitor:
+                for attempt in list(self._running):
+                    if now >= attempt.deadline and attempt.outcome:
+                        self._finish(attempt, attempt.outcome)
+                    elif now >= attempt.deadline:
+                        error = TimeoutError(f"the attempt exceeded its time limit of {self.timeout:g} s")
+                        self._interrupt(attempt, str(error), self._failed(attempt, error))
+                    elif attempt.lease.lost:
+                        self._interrupt(attempt, "its lease is lost")
+                self._start("claim 0", partial(self._serve, 0), True)
+                self._start("claim 1", partial(self._serve, 1), True)
+                self._start("renew", self._renew, self._held and now >= self._renew_at)
+                self._start("replies", self._update_replies, self._reply_updates)
+                self._monitor.notify_all()
+            await asyncio.sleep(TICK_SECONDS / 10 if self._is_stopping else TICK_SECONDS)
 
-    def _start(self, kind: str, work: Callable[[], Awaitable[None]]) -> None:
-        """Unless such work is in progress."""
+    def _start(self, name: str, work: Callable[[], Awaitable[None]], is_needed: object) -> None:
+        if is_needed and (name not in self._tasks or self._tasks[name].is_done):
+            self._tasks[name] = Background(partial(self._logging_errors, work), f"queue {self.queue.name}: {name}")
 
-        async def exclusively() -> None:
-            try:
-                await self._reporting(work)
-            finally:
-                with self._monitor:
-                    self._busy.discard(kind)
-                    self._notify()
-
-        if kind not in self._busy:
-            self._busy.add(kind)
-            self._spawn(exclusively, f"queue {self._layout.name}: {kind}")
-
-    def _spawn(self, work: Callable[[], Awaitable[None]], name: str) -> None:
-        self._tasks = {task for task in self._tasks if not task.is_done}
-        self._tasks.add(Background(work, name))
-
-    async def _reporting(self, work: Callable[[], Awaitable[None]]) -> None:
-        """Pauses after an error, since the next dispatch repeats the work."""
+    async def _logging_errors(self, work: Callable[[], Awaitable[None]]) -> None:
+        """Once the cluster has accepted this worker, it outlasts errors such as an expired token."""
         try:
             await work()
         except Exception as error:
-            if not isinstance(error, RaftdError) or (isinstance(error, MISCONFIGURED) and not self._has_worked):
-                # Nobody may be waiting for the task of `work`.
-                if not (self._failure or self._scheduler.is_stopping):
-                    log.error("queue %s: the worker is stopping: %s", self._layout.name, error)
+            is_rejected = isinstance(error, Unauthorized | Forbidden | WrongAddress | InvalidRequest)
+            if not isinstance(error, RaftdError) or (is_rejected and not self._has_worked):
                 self._failure = self._failure or error
-            elif not self._is_closed:
-                log.warning("queue %s: the worker will retry: %s", self._layout.name, error)
-            await self._transport.execute(Wait(RETRY_SECONDS))
+            if str(error) != self._last_problem and not self._is_closed:
+                self._warn(f"the worker {'is stopping' if self._failure else 'will retry'}: {str(error)!r}")
+            self._last_problem = str(error)
 
-    async def _run(self, runner: JobRunner, slot: str) -> None:
-        try:
-            await self._reporting(runner.run)
-        finally:
+    def _warn(self, message: str, error: BaseException | None = None) -> None:
+        logging.getLogger("raftd").warning("queue %r: %s", self.queue.name, message, exc_info=error)
+
+    def _free_slots(self) -> int:
+        now = self._clock()
+        if self._held and now > self._awake_at + self.terms["lease_ttl"] / 2:
+            # The process has stalled. It may yet complete its jobs, so it must not claim them again.
+            self._paused_until = now + CLEANUP_SECONDS
+        self._awake_at = now
+        if self._is_stopping or self._alone or now < self._paused_until or self.is_stop_set():
+            return 0
+        return int(self.terms["concurrency"] - len(self._running) - sum(each.count for each in self._claims.values()))
+
+    async def _serve(self, lane: int) -> None:
+        """Two lanes claim half of the slots each, so that handlers run meanwhile. Lane 0 also waits for jobs."""
+
+        def has_work() -> object:
+            may_claim = self._free_slots() and (self._has_backlog or (lane == 0 and not self._claims))
+            return may_claim or self._reports or self._is_closed
+
+        while not self._is_closed:
+            if claim := self._claims.get(lane):
+                members = [outcome | {"id": a.job["id"], "token": a.lease.token} for a, outcome in claim.reports]
+                call = self.queue.claim(self.terms | {"count": claim.count, "outcomes": members})
+                self._receive(lane, await self.transport.call(call, key=claim.key))
             with self._monitor:
-                self._failure = self._failure or runner.exit
-                self._runners.discard(runner)
-                del self._scheduler.runs[slot]
-                self._notify()
-
-    async def _follow(self) -> None:
-        """Pages are read between the changes, so each page is at least as new as the board."""
-        board = await self._transport.run(self._jobs.read_board())
-        stream = changes.of_keys(self._layout.live, board.revision + 1, None)
-        watch = AsyncWatch(self._transport, stream)
-        try:
-            while not self._is_closed:
-                for window in board.ready, board.delayed:
-                    if window.needs_page:
-                        page = await self._transport.run(self._jobs.read_window(window.prefix, window.end))
-                        with self._monitor:
-                            window.extend(page.items, page.next is not None)
+                await self._monitor.wait_for(has_work)
+            if self._has_backlog or self._reports or (lane == 0 and not self._is_closed and await self._wait()):
                 with self._monitor:
-                    if self._scheduler.board is not board:
-                        self._scheduler.replace_board(board)
-                    self._notify()
-                await watch._receive()
-                with self._monitor:
-                    while stream.events:
-                        change = stream.events.popleft()
-                        board.apply(change.key, change.value, change.revision)
-                        board.revision = change.revision
-        except Compacted:
-            pass  # The next dispatch reads the board again.
-        finally:
-            await watch.close()
+                    count = min(self._free_slots(), (self.terms["concurrency"] + 1) // 2, MAX_BATCH)
+                    if count or self._reports:
+                        self._claims[lane] = Claim(count, self._reports[:MAX_BATCH], self._clock())
+                        del self._reports[:MAX_BATCH]
 
-    async def _register(self) -> None:
-        lease = await self._leases.acquire()
-        try:
-            key = self._layout.workers + self._scheduler.worker
-            revision = await self._transport.call(keys.put(key, "{}", None, keys.lifetime(None, lease)))
-        except BaseException:
-            self._leases.drop(lease)
-            raise
+    async def _wait(self) -> bool:
+        """Returns whether a job is due. It writes nothing."""
+        if self.until_empty and not self._held:
+            stats = await self.transport.call(self.queue.call("GET", ""))
+            self._is_stopping |= not (stats["waiting"] or stats["delayed"] or stats["running"])
+        wait = TICK_SECONDS if self.until_empty else self.transport.cluster.longest_wait
+        response = await self.transport.call(self.queue.claim(self.terms | {"count": 0, "wait": wait}))
+        if "error" in response:
+            await asyncio.sleep(10 * TICK_SECONDS)
+            raise Unavailable(response["error"])
+        self._has_worked, self._last_problem = True, ""
+        return bool(response["due"])
+
+    def _receive(self, lane: int, response: dict[str, Any]) -> None:
         with self._monitor:
-            if self._presence is not None:
-                self._leases.drop(self._presence)
-                self._scheduler.recovers_from = self._clock() + REJOIN_SECONDS
-            self._presence = lease
-            self._registered_at = revision
+            claim = self._claims[lane]
+            self._has_backlog = len(response["jobs"]) == claim.count if claim.count else self._has_backlog
+            for (attempt, outcome), state in zip(claim.reports, response["outcomes"], strict=True):
+                if state == "failed" or (state, outcome["result"]) == ("waiting", "error"):
+                    reason = attempt.public_reason or outcome.get("reason", "")
+                    self._announce(attempt.job, reason if state == "failed" else None)
+                if outcome is not outcomes.STOPPING:
+                    self._forget(attempt)
+            for job in response["failed"]:
+                self._announce(job, job["reason"])
+            for job in response["jobs"]:
+                lease = Lease(**job["lease"], ttl=self.terms["lease_ttl"], asked_at=claim.sent_at, clock=self._clock)
+                self._held.add(attempt := Attempt(job, lease, guarded(self.transport, lease)))
+                attempt.guard.__enter__()
+                self._running.add(attempt)
+                self._alone = attempt if job["alone"] else self._alone
+                attempt.task = Background(partial(self._run, attempt), f"job {job['id']}")
+            del self._claims[lane]
+            self._monitor.notify_all()
 
-    async def _offer(self, slots: list[Put | Delete]) -> None:
-        revision = 0
-        try:
-            result = await self._transport.call(transaction([], slots, []))
-            self._has_worked = True
-            # The deletion of an absent key causes no change for the board to wait for.
-            if any(isinstance(slot, Put) or done for slot, done in zip(slots, result.results, strict=True)):
-                revision = result.revision
-        finally:
+    def _announce(self, job: dict[str, Any], reason: str | None) -> None:
+        """The job was set aside for this public reason, or else will be retried."""
+        if reason is not None:
+            self._warn(f"job {job['id']!r} is set aside: {reason!r}")
+        if "reply" in job:
+            reply = QueuedReply(self.transport.cluster, self.queue.name, job)
+            self._reply_updates.append(reply.retrying() if reason is None else reply.fail(reason))
+
+    async def _update_replies(self) -> None:
+        while self._reply_updates:
+            await self._logging_errors(partial(self.transport.run, self._reply_updates[0]))
+            del self._reply_updates[0]
+
+    async def _renew(self) -> None:
+        """Includes the leases that this worker has given up: after an outage, the cluster still holds them."""
+        asked_at, held, ttl = self._clock(), list(self._held), self.terms["lease_ttl"]
+        for some in (held[start : start + MAX_RENEWED] for start in range(0, len(held), MAX_RENEWED)):
+            lost = await self.transport.call(renew_all([(a.lease.name, a.lease.token) for a in some], ttl / 2))
             with self._monitor:
-                for slot in slots:
-                    self._scheduler.end_write(slot.key, revision)
+                for attempt in some:
+                    if attempt.lease.name not in lost:
+                        attempt.lease._was_renewed(asked_at)
+                    elif attempt in self._running:
+                        self._interrupt(attempt, "its lease has expired, or it was cancelled")
+                        self._reports.append((attempt, outcomes.STOPPING))
+        self._renew_at = asked_at + ttl / 4
 
-    async def _prefetch(self) -> None:
-        """With a spare lease, one write starts the next job."""
-        self._leases.give_back(await self._leases.acquire())
-
-    async def _clean_up(self, tasks: list[Recovery | Eviction]) -> None:
-        for task in tasks:
-            await self._transport.run(self._jobs.clean_up(task))
-
-    async def _shut_down(self) -> None:
+    async def _run(self, attempt: Attempt) -> None:
+        outcome = outcomes.RELEASE
         try:
-            await self._schedule(lambda: not self._runners, self._settings.grace)
+            while self._must_wait(attempt) and attempt.lease.is_held and not self._is_stopping:
+                await asyncio.sleep(TICK_SECONDS / 10)
+            if attempt is self._alone:
+                if _isolated.setdefault(getpid(), attempt) is not attempt:
+                    return self._finish(attempt, outcomes.POSTPONED)
+                await asyncio.sleep(2 * TICK_SECONDS)  # Other workers release theirs, which would count as dying alone.
+            if not (self._is_stopping or self.is_stop_set() or attempt.lease._is_nearly_over):
+                outcome = await self._attempt(attempt) if "data" in attempt.job else outcomes.UNDECODABLE
         finally:
-            is_reachable = False
-            try:
-                with self._monitor:
-                    for runner in self._runners:
-                        runner.hand_back()
-                await self._schedule(self._is_idle, CLEANUP_SECONDS)
-                self._is_closed = True
-                # RuntimeError: the client is closed.
-                with suppress(RaftdError, RuntimeError):
-                    await self._leave()
-                    is_reachable = True
-            finally:
-                self._is_closed = True
-                await self._leases.close(releases=is_reachable)
-                for task in self._tasks:
-                    task.cancel()
+            self._finish(attempt, outcome)
 
-    def _is_idle(self) -> bool:
-        return not self._runners and not self._busy & {"register", "offer", "prefetch"}
+    def _must_wait(self, attempt: Attempt) -> bool:
+        """Also for a late claim: handlers that block the event loop would keep it unread until its leases expire."""
+        if attempt is self._alone:
+            return len(self._held) > 1 or bool(self._claims)
+        return any(self._clock() > each.sent_at + attempt.lease.ttl / 10 for each in list(self._claims.values()))
 
-    async def _leave(self) -> None:
-        """Hands back the jobs whose handlers have not ended, and those whose claims had no response."""
-        if self._presence is None:
-            return
-        worker = self._scheduler.worker
-        async for _ in self._transport.items(keys.delete_prefix(f"{self._layout.slots}{worker}/")):
-            pass
-        for entry in await self._transport.run(self._jobs.running()):
-            if entry.progress.worker == worker:
-                await self._transport.run(self._jobs.settle(entry, None, handed_back(entry.progress)))
+    async def _attempt(self, attempt: Attempt) -> outcomes.Outcome:
+        """A lost job is released. If its lease has expired, the cluster has counted a death already."""
+        outcomes.ATTEMPT.set(attempt)
+        attempt.deadline = self._clock() + self.timeout
+        job = Job(attempt.job, lease := JobLease(attempt.lease))
+        if attempt.job["deaths"]:
+            self._warn(f"job {job.id!r} runs again. A worker has died or stalled with it.")
+        try:
+            if job.reply_id and (attempt.job["retries"] or attempt.job["deaths"]):
+                reply = QueuedReply(self.transport.cluster, self.queue.name, attempt.job)
+                await self.transport.run(reply.reopen(lease) if attempt.job["retries"] else reply.retrying())
+            started = self.handler(job)
+            attempt.is_cancellable = isawaitable(started)
+            result = await started if attempt.is_cancellable else started
+            if isawaitable(result) or isgenerator(started) or isasyncgen(started):
+                raise TypeError("the handler returned an awaitable or a generator. Only AsyncClient awaits handlers.")
+            # A handler that was told to stop may have returned before its work was complete.
+            return outcomes.RELEASE if lease._is_loss_known or attempt.is_cancelled else outcomes.DONE
+        except BaseException as raised:
+            error = raised
+        if not isinstance(error, Exception):
+            await let_others_run()  # When a program ends, asyncio cancels the handlers together with the worker.
+            if isinstance(ending := sys.exception(), SystemExit) and outcomes.has_caused(attempt, ending):
+                ending.code = ending.code or 1
+                return self._failed(attempt, ending) | {"result": "died"}
+            if outcomes.is_signal(error):
+                self._failure, self._is_stopping = error, True
+            if self._is_stopping:
+                return outcomes.RELEASE
+        return outcomes.RELEASE if attempt.lease.lost else self._failed(attempt, error)
+
+    def _failed(self, attempt: Attempt, error: BaseException) -> outcomes.Outcome:
+        outcome = outcomes.outcome_of(error, attempt.job["retries"])
+        attempt.public_reason = public_reason(error)
+        if outcome is not outcomes.DONE and not isinstance(error, Postponed):
+            self._warn(f"job {attempt.job['id']!r} has failed in attempt {attempt.job['attempt']}.", error)
+        return outcome
+
+    def _interrupt(self, attempt: Attempt, problem: str, outcome: outcomes.Outcome | None = None) -> None:
+        """Fences the handler, and cancels it. With an outcome, the job is soon reported even if it continues."""
+        attempt.lease._lose(LeaseLost(f"job {attempt.job['id']!r}: {problem}. Stop the work."))
+        if outcome and not attempt.outcome:
+            attempt.outcome, attempt.deadline = outcome, self._clock() + CLEANUP_SECONDS
+        if attempt.is_cancellable and not attempt.is_cancelled:
+            attempt.is_cancelled = True
+            attempt.task.cancel()
+
+    def _finish(self, attempt: Attempt, outcome: outcomes.Outcome) -> None:
+        with self._monitor:
+            if attempt in self._running:
+                self._running.remove(attempt)
+                self._reports.append((attempt, attempt.outcome or outcome))
+                self._alone = None if attempt is self._alone else self._alone
+                if _isolated and _isolated.get(getpid()) is attempt:
+                    del _isolated[getpid()]
+                self._monitor.notify_all()
+
+    def _forget(self, attempt: Attempt) -> None:
+        self._held.discard(attempt)
+        attempt.lease._lose(LeaseLost("the job's attempt has ended. Wait for its background work in the handler."))
+        attempt.guard.__exit__(None, None, None)

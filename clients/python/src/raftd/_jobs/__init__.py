@@ -1,1 +1,1 @@
-"""The format and the decisions of job queues, without I/O. `_operations/jobs.py` has their writes."""
+"""The types and decisions of job queues, without I/O."""

@@ -1,116 +1,66 @@
-"""What becomes of a job after an attempt."""
+"""What a worker reports after an attempt, and how it keeps a handler's exits and children from stopping it."""
 
-from dataclasses import dataclass
-from random import uniform
-from traceback import format_exception_only
+import os
+import signal
+from asyncio import Handle
+from contextvars import ContextVar
+from traceback import format_exception_only, walk_tb
+from typing import Any
 
-from .._arguments import check
-from .._errors import LeaseLost, ReplyEnded, ReplyError, Unavailable
-from .._replies import public_reason
-from .layout import Progress
+from .._errors import LeaseLost, ReplyEnded, ReplyError, RetryAfter, Unavailable
+from .._replies import decisive
 
-DEATHS_BEFORE_ISOLATION = 2
-MAX_BACKOFF_SECONDS = 3600.0
-OUTAGE_DELAY_SECONDS = 1.0
-MAX_REASON_CHARACTERS = 1000
-DIED = "its worker died or stalled"
-UNDECODABLE = "the job cannot be decoded"
-
-
-@dataclass(frozen=True)
-class Settings:
-    """The arguments of `work`."""
-
-    concurrency: int
-    attempts: int
-    lease_ttl: float
-    backoff: float
-    grace: float
-
-    def __post_init__(self) -> None:
-        check(concurrency=self.concurrency, attempts=self.attempts, writer_lease_ttl=self.lease_ttl)
-        check(backoff=self.backoff, grace=self.grace)
-        for name, least in {"concurrency": 1, "attempts": 1, "lease_ttl": 1, "backoff": 0, "grace": 0}.items():
-            if not getattr(self, name) >= least:
-                raise ValueError(f"{name} must be at least {least}, not {getattr(self, name)}")
+Outcome = dict[str, Any]
+DONE, RELEASE, STOPPING = ({"result": each} for each in ("done", "release", "stopping"))
+POSTPONED: Outcome = {"result": "release", "delay": 1}
+UNDECODABLE = {"result": "fatal", "reason": "the job cannot be decoded"}
+ATTEMPT: ContextVar[object] = ContextVar("raftd job", default=None)
+"""Identifies the attempt in its handler, and in the tasks that the handler starts."""
 
 
-@dataclass(frozen=True)
-class Complete:
-    """The job is deleted."""
+def outcome_of(error: BaseException, retries: int) -> Outcome:
+    """A job that an operator has retried stays listed if its reply cannot be reopened."""
+    cause = decisive(error)
+    if isinstance(cause, ReplyEnded) and not (retries and cause.status == "failed"):
+        return DONE
+    reason = "".join(format_exception_only(cause)).strip().encode(errors="backslashreplace").decode()[:1000]
+    if isinstance(cause, ReplyError | ReplyEnded):
+        return {"result": "fatal", "reason": reason}
+    if isinstance(cause, RetryAfter):
+        return {"result": "error", "reason": reason, "delay": cause.seconds}
+    return POSTPONED if _is_outage(error) else {"result": "error", "reason": reason}
 
 
-@dataclass(frozen=True)
-class Requeue:
-    """The job waits again. Without a delay, it keeps its position."""
-
-    failures: int
-    deaths: int
-    delay: float = 0.0
-
-
-@dataclass(frozen=True)
-class SetAside:
-    """The job is kept as failed."""
-
-    failures: int
-    deaths: int
-    reason: str
-    public_reason: str
-    """For the readers of its reply."""
-
-
-Outcome = Complete | Requeue | SetAside
-
-
-def needs_isolation(progress: Progress) -> bool:
-    return progress.deaths >= DEATHS_BEFORE_ISOLATION
-
-
-def handed_back(progress: Progress, delay: float = 0.0) -> Requeue:
-    return Requeue(progress.failures, progress.deaths, delay)
-
-
-def undecodable(progress: Progress) -> SetAside:
-    return SetAside(progress.failures, progress.deaths, UNDECODABLE, UNDECODABLE)
-
-
-def after_death(progress: Progress, settings: Settings) -> Outcome:
-    """Its lease has expired while the cluster was available."""
-    if needs_isolation(progress) and not progress.alone:
-        # It was still waiting for the worker's other jobs.
-        return handed_back(progress)
-    deaths = progress.deaths + 1
-    if progress.alone and progress.failures + deaths >= settings.attempts:
-        return SetAside(progress.failures, deaths, DIED, DIED)
-    return Requeue(progress.failures, deaths)
-
-
-def after_handler(progress: Progress, error: BaseException | None, settings: Settings) -> Outcome:
-    """The handler has ended while it held its lease. Deaths do not count here: other jobs may have caused them."""
-    if error is None or isinstance(error, ReplyEnded):
-        return Complete()
-    is_final = isinstance(error, ReplyError)
-    if not is_final and is_outage(error):
-        return handed_back(progress, OUTAGE_DELAY_SECONDS)
-    failures = progress.failures + 1
-    if is_final or failures >= settings.attempts:
-        reason = "".join(format_exception_only(error)).strip()[:MAX_REASON_CHARACTERS]
-        return SetAside(failures, progress.deaths, reason, public_reason(error))
-    delay = settings.backoff * 2 ** min(progress.failures, 64) * uniform(1.0, 1.25)
-    return Requeue(failures, progress.deaths, min(delay, MAX_BACKOFF_SECONDS))
-
-
-def is_outage(error: BaseException | None) -> bool:
+def _is_outage(error: BaseException) -> bool:
     """Whether the error, or one that caused it, says that no node responded."""
-    pending = [error]
-    seen = set()
-    while pending:
-        if (each := pending.pop()) is None or id(each) in seen:
-            continue
-        seen.add(id(each))
+    errors = [error]
+    for each in errors:
         if isinstance(each, Unavailable) or (isinstance(each, LeaseLost) and isinstance(each.__cause__, TimeoutError)):
             return True
-        pending.append(each.__cause__ or each.__context__)
-        pending += each.exceptions if isinstance(each, BaseExceptionGroup) else ()
+        members = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
+        errors += [e for e in (each.__cause__ or each.__context__, *members) if e is not None and e not in errors]
     return False
+
+
+def is_signal(error: BaseException) -> bool:
+    """Whether it comes from Ctrl-C or a signal handler, which interrupt whatever code is running."""
+    handlers = {getattr(signal.getsignal(each), "__code__", None) for each in signal.valid_signals()}
+    return isinstance(error, KeyboardInterrupt) or any(f.f_code in handlers for f, _ in walk_tb(error.__traceback__))
+
+
+def has_caused(attempt: object, error: SystemExit) -> bool:
+    """Whether a task of the attempt has ended the event loop. Only asyncio's own loop shows which task it was."""
+    owners = [frame.f_locals.get("self") for frame, _ in walk_tb(error.__traceback__)]
+    callbacks: list[Any] = [each for each in owners if isinstance(each, Handle)]
+    return not is_signal(error) and (not callbacks or callbacks[0]._context.get(ATTEMPT) is attempt)
+
+
+def _reset_signals_of_child() -> None:
+    """A process that a handler forks would ignore `terminate()`, and pass the signal to the worker's event loop."""
+    if ATTEMPT.get() is not None:
+        signal.set_wakeup_fd(-1)
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_reset_signals_of_child)

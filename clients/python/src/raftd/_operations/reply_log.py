@@ -25,7 +25,7 @@ from .._errors import (
     SessionChanged,
     Unavailable,
 )
-from .._jobs.layout import Layout, NewJob, ReplyLink
+from .._jobs.layout import Layout, NewJob
 from .._lease import Lease, claim_for
 from .._pending import DECISIONS, NEXT, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
@@ -142,7 +142,7 @@ class ReplyLog:
         if not ttl >= 1:
             raise ValueError(f"log_ttl must be at least 1 second, not {ttl}")
         id = job._id or self.log.name
-        link = ReplyLink(self._conversation, self.id, self.framework is not None)
+        link = {"conversation": self._conversation, "id": self.id, "framework": self.framework is not None}
         state = {"job": {"queue": job._layout.name, "id": id}, "log_ttl": float(ttl)}
         return replace(question, keys=[*question.keys, *job._writes(id, link)]), state
 

@@ -2,49 +2,53 @@
 
 """A job queue: its producers, workers and operators."""
 
+import json
+import time
 from collections.abc import Iterator
+from contextlib import suppress
 from datetime import UTC, datetime
-from typing import Any
+from math import inf
+from typing import Any, Protocol
 
-from .. import _keys as keys
 from .._arguments import check
+from .._errors import Conflict, NotFound
 from .._jobs.job import QueueStats
-from .._jobs.layout import Layout, NewJob, Progress, object_of
-from .._jobs.outcomes import Settings
-from .._keys import KeyValue
+from .._jobs.layout import Layout, NewJob
+from .._keys import if_match
 from .._lease import Claim
-from .._messages import new_key
-from .._operations.jobs import Jobs
-from .job_runner import Handler
+from .._messages import new_key, query, segment
+from .._operations.reply_queue import QueuedReply
 from .transport import Transport
-from .worker import StopEvent, Worker
+from .worker import TICK_SECONDS, Handler, Worker
+
+
+class StopEvent(Protocol):
+    def is_set(self) -> bool: ...
 
 
 class FailedJob:
     """A job that was set aside. It stays until it is retried, deleted, or replaced by a new job with its id."""
 
-    def __init__(self, queue: "Queue", id: str, entry: KeyValue, record: KeyValue):
-        progress = Progress.decode(entry.value)
+    def __init__(self, queue: "Queue", members: dict[str, Any]):
         self._queue = queue
-        self._revision = entry.revision
-        self._token = progress.token
-        self.id = id
-        self.data: Any = object_of(record.value).get("data")
+        self._condition = if_match(members["revision"])
+        self.id: str = members["id"]
+        self.data: Any = members.get("data")
         """None if the job cannot be decoded."""
-        self.reason: str = progress.reason
-        self.attempts: int = progress.failures + progress.deaths
-        self.failed_at: datetime = datetime.fromtimestamp(progress.time / 1e6, UTC)
+        self.reason: str = members.get("reason", "")
+        self.attempts: int = members["failures"] + members["deaths"]
+        self.failed_at: datetime = datetime.fromtimestamp(members["time"] / 1000, UTC)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id!r}, reason={self.reason!r})"
 
     def retry(self) -> bool:
         """Queues it again, with all its attempts. Returns False if it was retried, deleted or replaced meanwhile."""
-        return self._queue._transport.run(self._queue._jobs.resolve(self.id, self._revision, self._token, True))
+        return bool((self._queue._call("POST", f"/jobs/{segment(self.id)}/retry", self._condition))["retried"])
 
     def delete(self) -> bool:
         """Returns False if it was retried, deleted or replaced meanwhile."""
-        return self._queue._transport.run(self._queue._jobs.resolve(self.id, self._revision, self._token, False))
+        return bool((self._queue._call("DELETE", f"/jobs/{segment(self.id)}", self._condition))["cancelled"])
 
 
 class Queue:
@@ -53,18 +57,27 @@ class Queue:
     def __init__(self, transport: Transport, name: str):
         self._transport = transport
         self._layout = Layout(name)
-        self._jobs = Jobs(transport.cluster, self._layout)
         self.name = name
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r})"
 
-    def add(self, data: Any, *, id: str | None = None, delay: float = 0.0, lease: Claim | str | None = None) -> bool:
+    def add(
+        self,
+        data: Any,
+        *,
+        id: str | None = None,
+        delay: float = 0.0,
+        replace: bool = False,
+        lease: Claim | str | None = None,
+    ) -> bool:
         """Queues a job with JSON `data`, which is due after `delay` seconds. `id` is random by default. Returns False,
-        and stores nothing, if a job with this id is waiting, delayed or running."""
-        check(lease=lease)
-        job = NewJob(self._layout, data, id, delay)
-        return self._transport.run(self._jobs.add(job, id or new_key(), lease))
+        and stores nothing, if a job with this id is waiting, delayed or running. With `replace`, the new job takes its
+        place instead, and starts after a running attempt has ended."""
+        encoded = self.job(data, id=id, delay=delay)._data
+        options = json.dumps({"id": id or new_key(), "delay": float(delay), "replace": replace})
+        call = self._layout.call("POST", "/jobs", f'{{"jobs":[{options[:-1]},"data":{encoded}}}]}}')
+        return bool((self._transport.call(call, lease))["added"][0])
 
     def job(self, data: Any, *, id: str | None = None, delay: float = 0.0) -> NewJob:
         """Describes a job that a reply queues in the write that starts it. `id` is the reply's `name` by default, which
@@ -76,38 +89,58 @@ class Queue:
         handler: Handler,
         *,
         concurrency: int = 16,
-        attempts: int = 5,
+        attempts: int = 10,
+        timeout: float | None = None,
         lease_ttl: float = 10.0,
         backoff: float = 1.0,
         grace: float = 8.0,
         stop: StopEvent | None = None,
+        until_empty: bool = False,
     ) -> None:
         """Calls `handler(job)` for up to `concurrency` jobs at a time: AsyncClient in tasks, and Client in threads.
 
-        A job is done when its handler returns or raises ReplyEnded. After another exception it is retried in `backoff`
-        seconds, which double each time. It is set aside after `attempts` failures, or at once after ReplyError. If this
-        worker dies, others take its jobs after `lease_ttl` seconds.
+        A job is done when its handler returns or raises ReplyEnded. After another exception, or `timeout` seconds, it
+        is retried in `backoff` seconds, which double each time. It is set aside after `attempts` failures, or at once
+        after ReplyError. If this worker dies, others take its jobs after `lease_ttl` seconds.
 
-        It runs until it is cancelled, is interrupted by Ctrl-C, or the event `stop` is set. Its jobs then get `grace`
-        seconds to finish, and the rest are handed back. It outlasts outages, but raises if the cluster rejects its
-        token or settings at the start."""
-        check(handler=handler)
+        It runs until it is cancelled or interrupted by Ctrl-C, the event `stop` is set, or, with `until_empty`, no job
+        is waiting, delayed or running. Its jobs then get `grace` seconds to finish, and the rest are handed back. It
+        outlasts outages, but raises if the cluster rejects its token or settings at the start."""
+        check(handler=handler, concurrency=concurrency, attempts=attempts, writer_lease_ttl=lease_ttl)
+        check(backoff=backoff, grace=grace, timeout=(timeout := inf if timeout is None else timeout))
+        if not (concurrency >= 1 and attempts >= 1 and lease_ttl >= 1):
+            raise ValueError("concurrency, attempts and lease_ttl must be at least 1")
+        if not (backoff >= 0 and grace >= 0 and timeout > 0):
+            raise ValueError("backoff and grace must be at least 0, and timeout more than 0")
         if stop is not None and not hasattr(stop, "is_set"):
             raise TypeError(f"stop must be an Event, or None, not {type(stop).__name__}")
-        settings = Settings(concurrency, attempts, lease_ttl, backoff, grace)
-        Worker(self._transport, self._layout, handler, settings).work(stop)
+        terms = {"concurrency": int(concurrency), "attempts": int(attempts), "lease_ttl": float(lease_ttl)}
+        terms["backoff"] = min(float(backoff), 3600.0)
+        is_stop_set = stop.is_set if stop else lambda: False
+        Worker(self._transport, self._layout, handler, terms, timeout, until_empty, is_stop_set).work(grace)
 
     def stats(self) -> QueueStats:
-        """Counts the jobs, with one request for each 1,000."""
-        return self._transport.run(self._jobs.stats())
+        """Counts the jobs by state."""
+        stats = self._call("GET", "")
+        return QueueStats(*map(stats.get, ["waiting", "delayed", "running", "failed", "workers", "oldest_wait"]))
 
     def failed(self, prefix: str = "") -> Iterator[FailedJob]:
         """Iterates over the jobs that were set aside and whose id has this prefix."""
         check(job_prefix=prefix)
-        for entry in self._transport.items(keys.page(self._layout.failed + prefix, 100)):
-            id = entry.key[len(self._layout.failed) :]
-            if record := self._transport.call(keys.get(self._layout.jobs + id)):
-                yield FailedJob(self, id, entry, record)
+        for job in self._list(state="failed", prefix=prefix, data="true"):
+            yield FailedJob(self, job)
+
+    def cancel(self, id: str) -> bool:
+        """Deletes the job with exactly this id, in any state, and stops its reply. A running job loses its lease, but
+        its handler is not waited for. Returns False if there is no such job."""
+        if not isinstance(id, str) or not id:
+            raise ValueError("id must be a str that is not empty")
+        with suppress(NotFound):
+            job = self._call("GET", route := f"/jobs/{segment(id)}")
+            if (is_cancelled := (self._call("DELETE", route))["cancelled"]) and "reply" in job:
+                self._transport.run(QueuedReply(self._transport.cluster, self.name, job).cancel())
+            return bool(is_cancelled)
+        return False
 
     def remove(self, prefix: str, *, wait: float = 60.0) -> int:
         """Deletes the jobs whose id has this prefix, which must not be empty, and returns their number. Running jobs
@@ -116,4 +149,23 @@ class Queue:
         check(job_prefix=prefix, wait=wait)
         if not prefix:
             raise ValueError("prefix must not be empty")
-        return self._transport.run(self._jobs.remove(prefix, wait))
+        deadline, count = self._transport.cluster.clock() + wait, 0
+        while True:
+            result = self._call("DELETE", "/jobs" + query(prefix=prefix))
+            count += int(result["cancelled"])
+            ids = [job["id"] for job in self._list(state="running", prefix=prefix) if "cancelled" in job]
+            if not (result["more"] or ids):
+                return count
+            if not result["more"] and self._transport.cluster.clock() >= deadline:
+                problem = f"the jobs are removed, but the handler of {ids[0]!r} is still running"
+                raise Conflict(f"queue {self.name}: {problem}. Call remove again, or stop its worker.")
+            time.sleep(0 if result["more"] else TICK_SECONDS)
+
+    def _call(self, method: str, route: str, headers: dict[str, str] | None = None) -> Any:
+        return self._transport.call(self._layout.call(method, route, "", headers))
+
+    def _list(self, **filters: str) -> Iterator[dict[str, Any]]:
+        page: dict[str, Any] = {}
+        while not page or page["next"] is not None:
+            page = self._call("GET", "/jobs" + query(**filters, start_after=page.get("next")))
+            yield from page["jobs"]
