@@ -88,8 +88,13 @@ export function replaceValues(document, replace) {
  * @param {unknown} document
  */
 export function stringify(document) {
-  const mark = newMark();
-  return unmark(JSON.stringify(document, (_, value) => typeof value === "bigint" ? `${mark}:${value}` : value), mark);
+  try {
+    // Several times as fast as with a replacer, and a bigint is rare.
+    return JSON.stringify(document);
+  } catch {
+    const mark = newMark();
+    return unmark(JSON.stringify(document, (_, value) => typeof value === "bigint" ? `${mark}:${value}` : value), mark);
+  }
 }
 
 /**

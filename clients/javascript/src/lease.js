@@ -31,6 +31,8 @@ export class Lease {
   #deadline;
   #loss = new AbortController();
   #renewal = new AbortController();
+  /** Not derived from the signals: the first read of one creates it, which costs more than an empty job. */
+  #isOver = false;
   /** While a write is under way that ends the lease, only that write can tell why a renewal is refused. */
   #isEnding = false;
   /** @type {Promise<unknown> | undefined} */
@@ -73,7 +75,8 @@ export class Lease {
 
   /** False once the lease is lost or released. */
   get isHeld() {
-    return !this.signal.aborted && !this.#renewal.signal.aborted;
+    if (this.#deadline.left === 0) this.#lose();
+    return !this.#isOver;
   }
 
   /** Throws LeaseLost if the lease is lost. Call it before a side effect outside raftd. */
@@ -93,7 +96,7 @@ export class Lease {
           this.#isEnding = false
         );
         const { succeeded = true, outcome = "forked" } = answer.json;
-        if (succeeded && outcome === "forked") this.#renewal.abort();
+        if (succeeded && outcome === "forked") this.#stop();
         return answer;
       },
     };
@@ -102,7 +105,7 @@ export class Lease {
   /** Releases the lease. If no node responds, the lease expires after its TTL. */
   async release() {
     if (this.isHeld) {
-      this.#renewal.abort();
+      this.#stop();
       this.#sendRelease();
     }
     await this.#releasing;
@@ -132,6 +135,16 @@ export class Lease {
    */
   _lose(cause) {
     this.#lose(cause);
+  }
+
+  /** Not part of the public API. For a lease that was never started: it is no longer held, and cannot be lost. */
+  _end() {
+    this.#isOver = true;
+  }
+
+  #stop() {
+    this.#isOver = true;
+    this.#renewal.abort();
   }
 
   #sendRelease() {
@@ -176,8 +189,8 @@ export class Lease {
 
   /** @param {unknown} [cause] */
   #lose(cause) {
-    if (this.#renewal.signal.aborted) return;
-    this.#renewal.abort();
+    if (this.#isOver) return;
+    this.#stop();
     if (this.#awaitsRenewal) cause ??= new Unavailable(`renew lease ${this.name}: no node completed it in time.`);
     this.#loss.abort(new LeaseLost(`lease ${this.name}: another owner may hold it now. Stop the work.`, { cause }));
   }

@@ -44,8 +44,6 @@ export class Job {
 
 /** Only the job's outcome ends this lease: the server would take an earlier end for a death. */
 class JobLease extends Lease {
-  _hasEnded = false;
-
   get ending() {
     return this;
   }
@@ -53,8 +51,8 @@ class JobLease extends Lease {
   async release() {}
 
   check() {
-    if (this._hasEnded) throw new LeaseLost(`lease ${this.name}: its job has ended. Await background work in there.`);
     super.check();
+    if (!this.isHeld) throw new LeaseLost(`lease ${this.name}: its job has ended. Await background work in the job.`);
   }
 }
 
@@ -88,13 +86,13 @@ export class Attempt {
     if (timeout < LONGEST_TIMER_SECONDS) this.#timer = setTimeout(expire, timeout * 1000);
     const outcome = await new Promise((resolve) => this.#call(handler).then(this.#settle = resolve));
     clearTimeout(this.#timer);
-    this.lease._hasEnded = true;
+    this.lease._end();
     return overdue ?? outcome;
   }
 
   /** @param {Error} [cause] With it, the attempt soon ends even if its fenced handler does not. */
   interrupt(cause) {
-    if (!this.lease._hasEnded) this.lease._lose(cause);
+    this.lease._lose(cause);
     if (!cause || !this.#settle) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(this.#settle, CLEANUP_SECONDS * 1000, RELEASE);

@@ -26,7 +26,7 @@ test("jobs run once, oldest first, and leave nothing", async () => {
   const jobs = await runAll(queue, undefined, { concurrency: 1 });
   assert.deepEqual(jobs.map(({ id, data, attempt }) => [id, data.big, attempt]), ids.map((id) => [id, 2n ** 70n, 1]));
   assert.throws(() => jobs[0].lease.check(), LeaseLost);
-  assert.equal(jobs[0].signal.aborted, false);
+  assert.deepEqual([jobs[0].signal.aborted, jobs[0].lease.isHeld], [false, false]);
   assert.deepEqual([await keysOf(queue), await take(client.holders(`queues/${queue.name}/`))], [[], []]);
   assert.deepEqual(await queue.stats(), { waiting: 0, delayed: 0, running: 0, failed: 0, workers: 0, oldestAge: null });
 });
@@ -58,12 +58,11 @@ test("a backlog runs in order, within the concurrency, and several jobs share a 
   assert.ok(writes < 400, `${writes} writes`);
 });
 
-test("an idle worker writes nothing", async () => {
+test("an idle worker only waits", async () => {
   const keys = [];
   const url = await proxy(urls[0], (...all) => keys.push(all[0].headers["idempotency-key"]) && pass(...all));
-  const { revision } = await client.transaction([], []);
-  await working(new Client(url).queue("idle"), () => {}, {}, () => until(() => keys.length > 0));
-  assert.deepEqual([keys, (await client.transaction([], [])).revision], [[undefined], revision + 1]);
+  await working(new Client(url).queue("idle"), () => {}, {}, () => until(() => keys.length > 1));
+  assert.deepEqual(keys, [undefined, undefined]);
 });
 
 test("the jobs of a claim whose response is lost use no attempt", async () => {

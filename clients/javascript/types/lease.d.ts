@@ -48,6 +48,8 @@ export class Lease {
      * @param {unknown} [cause]
      */
     _lose(cause?: unknown): void;
+    /** Not part of the public API. For a lease that was never started: it is no longer held, and cannot be lost. */
+    _end(): void;
     /**
      * Not part of the public API.
      * @param {Deadline} deadline

@@ -48,7 +48,6 @@ export type JobOutcome = {
 import { Lease } from "./lease.js";
 /** Only the job's outcome ends this lease: the server would take an earlier end for a death. */
 declare class JobLease extends Lease {
-    _hasEnded: boolean;
     get ending(): JobLease;
 }
 import { publicReason } from "./reply-log.js";
