@@ -36,6 +36,18 @@ test("a token may change under a running client", async () => {
   await assert.rejects(client.get("a/1"), Unauthorized);
 });
 
+test("a worker needs the queue's keys and leases, and the error names the missing rule", async () => {
+  const queueWith = (...kinds) => {
+    const token = tokens("create", kinds.join("-"), ...kinds.map((kind) => `--write=${kind}/queues/mail/*`));
+    return new Client(...urls, { authority, token, timeout: 50 }).queue("mail");
+  };
+  const producer = queueWith("kv");
+  await assert.rejects(producer.work(() => {}), { name: "Forbidden", resource: "leases" });
+  await producer.add(null);
+  await queueWith("kv", "leases").work(() => {}, { untilEmpty: true });
+  assert.equal((await producer.stats()).waiting, 0);
+});
+
 test("a user's conversations are listed and deleted with its own token", async () => {
   const storeWith = (name, rules) => {
     const token = tokens("create", name, ...rules.map((rule) => `--write=${rule}`));
