@@ -41,7 +41,6 @@ def raftd_and_postgres(programs: Path) -> Iterator[tuple[Cluster, str]]:
         Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
     ):
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster, database
 
 

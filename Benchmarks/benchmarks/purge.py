@@ -31,7 +31,6 @@ def main() -> int:
     folder = fresh_folder("purge")
     with Cluster.on_free_ports(Programs.find(), folder) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         conversations = ForkedConversations(options.mb)
         conversations.write(cluster.wait_leader())
         deleted = conversations.delete_some(cluster.wait_leader())

@@ -124,7 +124,6 @@ def count_all(folder: Path, requests: int) -> Figures:
     patient = ["--heartbeat-interval=1000", "--election-timeout-min=3000", "--election-timeout-max=5000"]
     with Cluster.on_free_ports(programs, folder, patient, sites=sites) as cluster:
         cluster.start(timeout=120.0)
-        cluster.wait_upgraded()
         leader = cluster.wait_leader()
         nodes = {"leader": [leader], "follower": [node for node in cluster.nodes if node is not leader]}
         cluster.wait_for("round trips of a LAN", lambda: all(map(is_on_lan, cluster.nodes)) or None, timeout=120.0)

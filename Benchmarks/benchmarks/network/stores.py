@@ -131,7 +131,7 @@ class Raftd(Store):
 
     def form(self) -> None:
         super().form()
-        self._cluster.wait_upgraded()
+        self._cluster.wait_ready(timeout=60)
 
     def term(self, site: Site) -> int:
         return self._nodes[site].get("/raft/status").json()["term"]

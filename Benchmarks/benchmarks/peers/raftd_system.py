@@ -20,7 +20,6 @@ class RaftdSystem(System):
     def find_leader(self) -> int | None:
         if not all(node.is_ready for node in self.cluster.nodes):
             return None
-        self.cluster.wait_upgraded()
         return self.cluster.nodes.index(self.cluster.wait_leader())
 
     def snapshot_indexes(self) -> list[int]:

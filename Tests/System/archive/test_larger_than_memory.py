@@ -148,7 +148,6 @@ def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanu
     cleanup.callback(shutil.rmtree, tmp_path / "repo", ignore_errors=True)
     cleanup.callback(trial.discard, *cluster.nodes)
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     benchmark = ArchiveBenchmark(cluster) if shape is TRANSCRIPT else None
     trial.fill(count)
     trial.verify(cluster.nodes)

@@ -92,7 +92,6 @@ def test_the_lease_of_an_sse_stream_guards_messages_to_any_node(new_cluster):
     for node in cluster.nodes:
         node.arguments = [word.replace("--http-port", "--sse-port") for word in node.arguments]
     cluster.start()
-    cluster.wait_upgraded()
     holder, other, _ = cluster.nodes
     world = World(holder)
     put = message("tools/call", {"name": "put_key", "arguments": {"key": world.name, "value": "new"}})

@@ -40,7 +40,6 @@ def test_a_copy_that_is_needed_goes_only_by_force(new_cluster):
     full, holder, lost = cluster.nodes
     full.arguments.append("--max-contents-size=1MiB")
     cluster.start()
-    cluster.wait_upgraded()
     data = store(holder, "h")
     lost.kill()
     cluster.wait_leader()

@@ -59,7 +59,6 @@ def test_a_full_member_passes_contents_on_until_its_limit_is_raised(new_cluster)
     full, other, _ = cluster.nodes
     full.arguments.append("--max-contents-size=1MiB")
     cluster.start()
-    cluster.wait_upgraded()
     data = store(full, "h")
     expect(full, "h", data)
     assert full.disk_bytes("contents") <= MIB

@@ -43,7 +43,6 @@ def history(programs, tmp_path_factory):
     folder = tmp_path_factory.mktemp("history")
     with Cluster.on_free_ports(programs, folder, ["--peers", "", *PATIENCE], count=1) as cluster, ExitStack() as stack:
         cluster.start()
-        cluster.wait_upgraded()
         (node,) = cluster.nodes
         raftctl, data = Operator(programs, folder, stack), Data(node)
         raftctl.connect(node)

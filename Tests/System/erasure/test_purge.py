@@ -70,7 +70,6 @@ def test_a_leftover_directory_is_named_and_kept(started_cluster, programs, raftc
     output_of(programs.raftd, "recover", "--force-single", "--node-id", node.node_id, "--data-dir", node.data, "--yes")
     (leftover,) = node.data.glob("*.before-recovery-*")
     cluster.start()
-    cluster.wait_upgraded()
     assert api(node).ask("DELETE", "/v1/sessions/chat").json()["deleted"]
     errors = raftctl("purge", "--wait=1h", status=1).errors
     assert node.node_id in errors and leftover.name in errors

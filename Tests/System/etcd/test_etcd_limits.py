@@ -26,7 +26,7 @@ def test_members_with_different_flags_agree(new_cluster):
     generous.arguments += ["--max-txn-ops=10000", "--advertise-client-urls=HTTPS://a.example/, http://[::1]:2379"]
     strict.arguments += ["--max-history-size=64MiB"]
     start(*cluster.nodes)
-    cluster.wait_upgraded()
+    cluster.wait_ready(timeout=60)
 
     assert b"too many operations" in put_all(strict, [b"%d" % at for at in range(129)]).body
     for batch in range(3):

@@ -15,7 +15,6 @@ def new_fleet(programs, tmp_path, cleanup):
     def make(module, flags=None):
         cluster = cleanup.enter_context(Cluster.on_free_ports(programs, tmp_path, flags))
         cluster.start()
-        cluster.wait_upgraded()
         return cleanup.enter_context(closing(Supervisor(cluster, module)))
 
     return make

@@ -121,7 +121,6 @@ class ProbedCluster:
         if has_preferred:
             preferred.arguments.append("--leader-priority=10")
         self.cluster.start(timeout=60)
-        self.cluster.wait_upgraded()
 
         def is_elected():
             if (leader := self.cluster.wait_leader()) is not preferred:

@@ -45,7 +45,6 @@ MCP_CALLS = {
 def add_read_replica(cluster, node):
     node.start("--join", cluster.nodes[0].cluster_address, "--join-as-learner")
     cluster.wait_ready([node], timeout=60)
-    cluster.wait_upgraded()
 
 
 def initialize_mcp(caller):

@@ -22,7 +22,6 @@ def test_an_empty_disk_is_replaced_and_the_old_one_is_rejected(programs, new_clu
     patient.arguments.append("--replace-after=1h")
     eager.arguments.append("--replace-after=1s")
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     assert api(lost).put("key", "only-this-value").status == 201
     data = store(lost, "heap", b"contents")
     cluster.wait_caught_up()

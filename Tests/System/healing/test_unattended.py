@@ -30,7 +30,6 @@ def secured_cluster(programs, tmp_path, cleanup):
         cluster.poll_seconds = 0.1
         cleanup.callback(lambda: [node.kill() for node in cluster.running])
         cluster.start(timeout=60)
-        cluster.wait_upgraded()
         admin = require_tokens(cluster.wait_leader())
         writer = new_caller(admin, "writer", write=["kv/*", "sessions/*", "heaps/*"])
         wait_healthy(cluster.nodes)

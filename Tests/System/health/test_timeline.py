@@ -155,7 +155,6 @@ def three_of_four(new_cluster, *flags):
     """Three running voters, and a fourth node that is not started."""
     cluster = new_cluster(*flags, count=4, founders=3)
     cluster.start(cluster.nodes[:3], timeout=60)
-    cluster.wait_upgraded()
     return cluster
 
 

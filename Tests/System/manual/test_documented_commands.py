@@ -179,7 +179,6 @@ def test_the_operations_pages_show_real_output(machines, spawn, tmp_path, monkey
     last_backup, restorable, _, *backups = manual.blocks("docs/operations/backup.md")
     members = manual.blocks("docs/operations/runbook.md")[-1]
     machines.start(timeout=60)
-    machines.wait_upgraded()
     type_in(tmp_path, health + members)
 
     (tmp_path / "my-bucket").mkdir()

@@ -39,7 +39,6 @@ def restart(node, *flags):
 def lone_nodes(new_cluster, count):
     cluster = new_cluster(count=count, founders=1)
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     return cluster
 
 
@@ -56,7 +55,6 @@ def test_a_backup_restored_at_a_new_address_stays_out_of_the_load_balancer(progr
     cluster = new_cluster(founders=2)
     *members, copy = cluster.nodes
     cluster.start(members, timeout=60)
-    cluster.wait_upgraded()
     assert api(members[0]).put("key", "old").status == 201
     backup = tmp_path / "cluster.backup"
     output_of(programs.raftctl, "backup", backup, "--endpoints", members[0].cluster_address)
@@ -74,7 +72,6 @@ def test_the_data_of_a_node_that_is_apart_can_be_saved_without_its_peers(program
     cluster = new_cluster(founders=2)
     stray = cluster.nodes[-1]
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     assert api(stray).put("only-here", "value").status == 201
     restart(stray, "--peers", listed(*cluster.nodes))
     assert "without --peers" in api(stray).get("only-here").text

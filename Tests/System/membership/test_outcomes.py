@@ -72,7 +72,6 @@ def changes(new_cluster):
     """Three voters, a fourth node that may join, and a request for each route that changes them."""
     cluster = new_cluster(*STEADY, count=4, founders=3)
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     leader, _, other = roles(cluster)
     newcomer, before = cluster.nodes[3], leader.status()
     return cluster, {

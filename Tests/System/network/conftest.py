@@ -34,7 +34,6 @@ def formed_cluster(linked_cluster):
     def make(*flags):
         cluster = linked_cluster(*flags)
         cluster.start(timeout=60)
-        cluster.wait_upgraded()
         return cluster
 
     return make

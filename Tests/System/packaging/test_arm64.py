@@ -78,7 +78,6 @@ def test_an_arm64_node_joins_leads_and_swaps_its_directory(emulated, programs, n
     for node in (first, second):
         cluster.start([node], timeout=SECONDS)
     wait_voters(cluster, 2)
-    cluster.wait_upgraded()
     write(programs, first)
     cluster.start([arm], timeout=SECONDS)
     wait_voters(cluster, 3)

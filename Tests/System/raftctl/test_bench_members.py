@@ -46,7 +46,6 @@ class Run:
         self.watched = {node.node_id: Watched(cleanup, node) for node in cluster.nodes}
         self._spawn = spawn
         cluster.start(cluster.nodes[:3], timeout=60)
-        cluster.wait_upgraded()
         self.leader, self.followers = roles(cluster)
 
     def begin(self, workload, *flags, endpoint=None):

@@ -31,7 +31,7 @@ def test_the_only_voter_survives_a_slow_fsync_and_names_its_disk(new_cluster, co
     voter.site = Site(launcher=("env", f"LD_PRELOAD={shared_library(GATED_FSYNC, tmp_path)}", f"FSYNC_GATE={gate}"))
     learner.arguments.append("--join-as-learner")
     start(voter, learner)
-    cluster.wait_upgraded()
+    cluster.wait_ready(timeout=60)
     wait_status(voter, "to list the learner", lambda status: status["learners"] == [learner.node_id])
     cluster.wait_caught_up()
     reason = f"the disk of {voter.node_id} has not finished writing them"

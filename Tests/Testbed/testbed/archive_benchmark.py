@@ -66,7 +66,6 @@ class ArchiveBenchmark:
         flags = ["--log-level=debug", "--archive-after=never"]
         with Cluster.on_free_ports(self._cluster.programs, folder, flags) as cluster:
             cluster.start()
-            cluster.wait_upgraded()
             hot = ArchiveBenchmark(cluster, self._seconds)
             leader = cluster.wait_leader()
             filler = BulkConversations("filler", TRANSCRIPT)

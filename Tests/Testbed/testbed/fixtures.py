@@ -93,7 +93,6 @@ def started_cluster(new_cluster):
     def make(*flags, **more):
         cluster = new_cluster(*flags, **more)
         cluster.start(timeout=60)
-        cluster.wait_upgraded()
         return cluster
 
     return make

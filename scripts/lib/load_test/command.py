@@ -76,7 +76,6 @@ def load_own_nodes(driver: Driver, programs: Programs, options: argparse.Namespa
     ):
         print(f"Starting three nodes in {data}. To load a running cluster instead, pass --endpoints.", flush=True)
         cluster.start(cluster.nodes[:FOUNDERS])
-        cluster.wait_upgraded()
         driver.raise_load(founders(cluster))
         if options.kill_leader:
             driver.fail_over(cluster)

@@ -26,7 +26,6 @@ def grow(cluster):
         start(node)
         cluster.wait_ready(cluster.running)
     wait_voters(cluster, len(cluster.nodes))
-    cluster.wait_upgraded()
     return cluster
 
 

@@ -42,7 +42,6 @@ def secure_cluster(programs, folder):
     with Cluster.on_free_ports(programs, folder, flags, authorities=authority.file) as cluster:
         cluster.poll_seconds = 0.1
         cluster.start(timeout=60)
-        cluster.wait_upgraded()
         token = require_tokens(cluster.wait_leader()).access.token
         cluster.wait_caught_up()
         yield Secure(cluster, authority, token)

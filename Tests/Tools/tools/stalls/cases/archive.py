@@ -23,7 +23,6 @@ async def archived(bench: Bench, writes: list[Request], connections: int = 4) ->
         (node,) = cluster.nodes
         node.wipe()
         cluster.start(timeout=START_SECONDS)
-        cluster.wait_upgraded()
         client = bench.at(node)
         await client.http(writes, connections=connections)
         require(await asyncio.to_thread(wait_archived, node) > 0, "nothing was archived")
