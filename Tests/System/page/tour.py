@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, expect
 from testbed.cluster import Cluster
 from testbed.programs import Programs
 
+from .queues import fill_queues
 from .test_threads import write_threads
 from .transcripts import ADK, CLAUDE, FORMATTED, OPENAI, adk_event, chart, claude_entry, said
 from .world import DESKTOP, PHONE, Filler, World
@@ -31,6 +32,7 @@ VIEWS = {
     "thread": ("thread?id=Jos%25C3%25A9%252Ftrip:1", None),
     "image": ("heap?name=rain.png", None),
     "forks": ("forks?session=churn/baseline", None),
+    "jobs": ("jobs", "welcome/bob"),
     "heaps": ("heaps", None),
     "heap": ("heap?name=churn-baseline-1", None),
     "leases": ("leases", None),
@@ -51,11 +53,12 @@ def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> 
     folder = pytestconfig.getoption("tour") or tmp_path
     with Cluster.on_free_ports(Programs.find(), tmp_path) as cluster:
         cluster.start()
-        cluster.wait_ready()
+        cluster.wait_upgraded()
         filler = Filler(cluster.nodes[0])
         fill_keys_and_leases(filler)
         fill_sessions_and_heaps(filler)
         fill_conversations(filler)
+        fill_queues(filler)
         write_threads(cluster.nodes[0])
         world = World(cluster, browser)
         try:

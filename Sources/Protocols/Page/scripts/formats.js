@@ -52,14 +52,15 @@ let clockOffset = 0;
 
 const secondsSince = (time) => (Date.now() + clockOffset - Date.parse(time)) / 1000;
 
-/** How long ago something was; the exact time is its title. It goes on by itself. */
-function age(time, suffix = " ago") {
-  return el("time", { datetime: time, title: time, "data-suffix": suffix }, duration(secondsSince(time)) + suffix);
+/** How long ago something was; the exact time is its title. It goes on by itself. A `sign` of -1 counts down. */
+function age(time, suffix = " ago", sign = 1) {
+  const attributes = { datetime: time, title: time, "data-suffix": suffix, "data-sign": sign };
+  return el("time", attributes, duration(sign * secondsSince(time)) + suffix);
 }
 
 function updateAges() {
   for (const time of document.querySelectorAll("time[data-suffix]")) {
-    time.textContent = duration(secondsSince(time.dateTime)) + time.dataset.suffix;
+    time.textContent = duration(time.dataset.sign * secondsSince(time.dateTime)) + time.dataset.suffix;
   }
 }
 

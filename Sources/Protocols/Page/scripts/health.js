@@ -45,15 +45,22 @@ async function poll() {
   }
   updateAges();
   current.tick?.();
+  if (reach === "latest") checkQueues();
   if (reach !== before && reach !== "nothing") current.list?.refresh();
 }
 
 /** - `announced`: for screen readers, said once as long as it stays the same. */
 function showVerdict(status, content, announced) {
   byId("masthead").dataset.status = status;
-  document.title = `${status === "gone" ? "Unavailable" : status[0].toUpperCase() + status.slice(1)} – raftd`;
+  showTitle();
   update(byId("verdict"), el("div", { id: "verdict" }, content));
   if (byId("announcer").textContent !== announced) byId("announcer").textContent = announced;
+}
+
+function showTitle() {
+  const { status = "connecting" } = byId("masthead").dataset;
+  const health = status === "gone" ? "Unavailable" : status[0].toUpperCase() + status.slice(1);
+  document.title = `${health}${problemQueues.length > 0 ? ", jobs need attention" : ""} – raftd`;
 }
 
 function verdictOf({ verdict, cure, troubles, asked, cluster_id: cluster, members }) {
@@ -115,8 +122,10 @@ function pageOf({ client_address: address, node_id: name }, text = name) {
 /** A cure, with a button that copies the command in it. */
 function withCommand(cure) {
   return cure.split(/(raftctl(?: (?!against |and |to |with )[^\s,;]+)+)/).map((part, place) =>
-    place % 2 === 0 ? part : [el("code", {}, part), " ", el("button", { class: "button", onclick: copy }, "Copy")]);
+    place % 2 === 0 ? part : copyable(part));
 }
+
+const copyable = (command) => [el("code", {}, command), " ", el("button", { class: "button", onclick: copy }, "Copy")];
 
 /** Copies the text before the button. The clipboard's newer API is only there with TLS. */
 function copy({ target: button }) {

@@ -6,7 +6,9 @@
     returns its `tab` and its `elements`; and where it has them, the label of its `search`, with the `parameter` that it
     sets, a function to `resolve` typed text to that parameter, and what Enter `submit`s; its `list`, with the `scope`
     to watch; and a `tick` to call after each poll. */
-const views = { cluster, keys, sessions, log, forks, threads, thread, find: findView, heaps, heap, leases, usage };
+const views = {
+  cluster, keys, sessions, log, forks, threads, thread, find: findView, jobs, heaps, heap, leases, usage,
+};
 let current = null;
 
 const to = (view, parameters = {}) => `#${view}?${new URLSearchParams(parameters)}`.replace(/\?$/, "");

@@ -74,9 +74,12 @@ function justBefore(name) {
   return data.map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
 }
 
-/** A path below a collection. A browser takes . and .. for steps between folders, however they are encoded. */
+/** A browser takes . and .. for steps between folders, however they are encoded. */
+const isRequestable = (name) => name !== "." && name !== "..";
+
+/** A path below a collection. */
 function pathOf(collection, item, rest = "") {
-  if (item === "." || item === "..") throw new Error(`a browser cannot request the name ${item}; use raftctl`);
+  if (!isRequestable(item)) throw new Error(`a browser cannot request the name ${item}; use raftctl`);
   return `v1/${collection}/${encodeURIComponent(item)}${rest}`;
 }
 

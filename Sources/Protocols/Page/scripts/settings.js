@@ -33,5 +33,17 @@ const MOST_PREFIX_PROBES = 6;
 /** A search across conversations pauses after so many requests, or bytes of responses. */
 const SEARCH_REQUESTS = 200;
 const SEARCH_BYTES = 32 * 2 ** 20;
+/** A job that has run or waited for longer is a problem. The alert rules have the same limits. */
+const LONG_RUN_SECONDS = 900;
+const LONG_WAIT_SECONDS = 300;
+/** The most queues that the warning about jobs names. */
+const WARNED_QUEUES = 3;
+/** The rows that each table of the Jobs tab starts with. */
+const FIRST_JOB_ROWS = 20;
+/** The most queues, and running jobs, that are read to find the most urgent ones. */
+const MOST_SORTED_ROWS = 10000;
+/** The Jobs tab refreshes at each poll if that takes at most so many requests and bytes, and otherwise slowly. */
+const CHEAP_REQUESTS = 10;
+const CHEAP_BYTES = 2 ** 18;
 /** The periods that the charts can show, the longest last. */
 const CHARTED_SECONDS = [300, 900, 3600];

@@ -67,7 +67,8 @@ function showNote(note, text, failure = null) {
 class List {
   /** - `pages(count)`: an async generator of `{ items, isLast, note }`, of which the first has `count` items if there
         are as many.
-      - `item(item)`: the `{ id, cells, unfold }` of an item.
+      - `item(item)`: the `{ id, cells, unfold, stamp }` of an item. Its row is replaced when the `stamp` changes, which
+        by default is the whole item.
       - `empty`: what to say when there is none. */
   constructor({ columns, kind = null, pages, item, empty, size = ROWS }) {
     Object.assign(this, { columns, pages, item, empty, size, rows: new Map() });
@@ -82,8 +83,9 @@ class List {
     this.elements = [this.note, this.table, this.state, this.button];
   }
 
-  /** Reads as many items again as are shown. */
-  refresh() {
+  /** Reads as many items again as are shown, including those that `more` is reading. */
+  async refresh() {
+    await this.extending;
     return this.attempt(async () => {
       const source = this.pages(Math.min(Math.max(this.items.length, this.size), MOST_ROWS));
       let { items, isLast, note } = (await source.next()).value;
@@ -97,7 +99,7 @@ class List {
   }
 
   more() {
-    return this.attempt(async () => {
+    this.extending = this.attempt(async () => {
       const { items, isLast } = (await this.source.next()).value;
       return { items: [...this.items, ...items], isLast, source: this.source };
     });
@@ -126,8 +128,8 @@ class List {
   show(items, isLast) {
     const rows = new Map();
     for (const item of items) {
-      const { id, cells, unfold } = this.item(item);
-      const [old, stamp] = [this.rows.get(id), JSON.stringify(item)];
+      const { id, cells, unfold, stamp = JSON.stringify(item) } = this.item(item);
+      const old = this.rows.get(id);
       const isSame = old?.stamp === stamp;
       rows.set(id, isSame ? old : { stamp, body: row(this.columns, cells, unfold) });
       if (old && !isSame) replaceRow(old.body, rows.get(id).body);
@@ -162,6 +164,13 @@ function pagesOf(path, itemsOf, signal, size = ROWS) {
       after = `&start_after=${encodeURIComponent(answer.next)}`;
     }
   };
+}
+
+/** The pages of items that have all been read. */
+function* slicedPages(items, count, note = "") {
+  for (let start = 0; ; start += count, count = ROWS) {
+    yield { items: items.slice(start, start + count), isLast: start + count >= items.length, note };
+  }
 }
 
 /** The pages of a list whose responses may be short or empty.

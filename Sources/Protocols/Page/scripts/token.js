@@ -4,6 +4,7 @@ function askForToken(message = token ? "This token was rejected." : "This cluste
   if (isLocked) return;
   isLocked = true;
   current.stop.abort();
+  clearJobWarning();
   const field = el("input", { id: "token", type: "password", autocomplete: "off", required: "" });
   const unlock = (event) => {
     event.preventDefault();
@@ -11,6 +12,7 @@ function askForToken(message = token ? "This token was rejected." : "This cluste
     sessionStorage.setItem("token", token);
     isLocked = false;
     isLimited = false;
+    nextQueueCheck = 0;
     byId("view").hidden = false;
     poll();
     route();

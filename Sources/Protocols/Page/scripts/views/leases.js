@@ -34,9 +34,7 @@ function etcdLeaseList(prefix, signal) {
     pages: async function* (count) {
       const { leases = [] } = await readEtcd("lease/leases", {}, signal);
       const ids = leases.map((lease) => lease.ID).filter((id) => hexOf(id).startsWith(prefix.toLowerCase()));
-      for (let start = 0; ; start += count, count = ROWS) {
-        yield { items: ids.slice(start, start + count), isLast: start + count >= ids.length };
-      }
+      yield* slicedPages(ids, count);
     },
     item: (id) => {
       const timer = etcdLeaseTimer(id, signal);
