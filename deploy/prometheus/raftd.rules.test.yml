@@ -455,3 +455,64 @@ tests:
       - {series: 'raftd_raft_is_leader{job="raftd-unscheduled", instance="node1"}', values: '1x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: RaftdBackupOverdue, exp_alerts: []}
+
+  # At minute 10 two jobs of "mail" fail, one hangs, and the others wait. node2 takes over the lead at 13. The queue is empty from 40 on.
+  # node3 is cut off, and keeps the jobs of a queue that has long been drained. "busy" has short runs and waits.
+  - name: jobs fail, hang and wait
+    interval: 1m
+    input_series:
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x11 0x48'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x12 1x47'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x60'}
+      - {series: 'raftd_queue_jobs{job="raftd", instance="node1", queue="mail", state="failed"}', values: '0x9 2x29 stale'}
+      - {series: 'raftd_queue_jobs{job="raftd", instance="node2", queue="mail", state="failed"}', values: '0x9 2x29 stale'}
+      - {series: 'raftd_queue_longest_run_seconds{job="raftd", instance="node2", queue="mail"}', values: '0x9 0+60x29 stale'}
+      - {series: 'raftd_queue_oldest_wait_seconds{job="raftd", instance="node2", queue="mail"}', values: '0x9 0+60x29 stale'}
+      - {series: 'raftd_queue_jobs{job="raftd", instance="node2", queue="busy", state="waiting"}', values: '5000x60'}
+      - {series: 'raftd_queue_longest_run_seconds{job="raftd", instance="node2", queue="busy"}', values: '600x60'}
+      - {series: 'raftd_queue_oldest_wait_seconds{job="raftd", instance="node2", queue="busy"}', values: '200x60'}
+      - {series: 'raftd_queue_jobs{job="raftd", instance="node3", queue="drained", state="failed"}', values: '1x60'}
+      - {series: 'raftd_queue_longest_run_seconds{job="raftd", instance="node3", queue="drained"}', values: '1000+60x60'}
+      - {series: 'raftd_queue_oldest_wait_seconds{job="raftd", instance="node3", queue="drained"}', values: '1000+60x60'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RaftdJobsFailed, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdJobsFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, queue: mail}
+            exp_annotations:
+              summary: 'Failed jobs in the queue "mail" of raftd: 2'
+              cure: 'Fix the cause, then retry or cancel them: docs/operations/runbook.md, "A job is stuck or has failed"'
+      - {eval_time: 20m, alertname: RaftdJobsWaiting, exp_alerts: []}
+      - eval_time: 21m
+        alertname: RaftdJobsWaiting
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, queue: mail}
+            exp_annotations:
+              summary: 'A job in the queue "mail" of raftd has been waiting for 11m 0s'
+              cure: 'Start or add workers: docs/operations/runbook.md, "A job is stuck or has failed"'
+      - {eval_time: 30m, alertname: RaftdJobStuck, exp_alerts: []}
+      - eval_time: 31m
+        alertname: RaftdJobStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, queue: mail}
+            exp_annotations:
+              summary: 'A job in the queue "mail" of raftd has been running for 21m 0s'
+              cure: 'Restart its worker, or cancel it: docs/operations/runbook.md, "A job is stuck or has failed"'
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 43m, exp_samples: []}
+
+  - name: more queues than the metrics have
+    interval: 1m
+    input_series:
+      - {series: 'raftd_queues_truncated{job="raftd", instance="node1"}', values: '0x4 1x20'}
+      - {series: 'raftd_queues_truncated{job="raftd", instance="node2"}', values: '0x4 1x20'}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: RaftdQueuesUnmonitored, exp_alerts: []}
+      - eval_time: 20m
+        alertname: RaftdQueuesUnmonitored
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'raftd has more than 100 queues with jobs, and the others have no metrics or alerts'
+              cure: 'Check them with raftctl jobs, and use fewer queues'

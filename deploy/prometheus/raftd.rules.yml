@@ -242,3 +242,45 @@ groups:
           cure: >-
             Check the log of the shipper (journalctl -u raftd-backup-follow); if it was disabled on purpose:
             raftctl backup --unschedule
+
+      # Every node reports the queues, but only the leader counts: a follower that is cut off sees its jobs grow old. /ui has the same limits.
+      - alert: RaftdJobsFailed
+        expr: >-
+          last_over_time(max by (job, queue) (
+            raftd_queue_jobs{state="failed"} and on (job, instance) raftd_raft_is_leader == 1
+          )[2m:15s]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Failed jobs in the queue {{ $labels.queue | printf "%q" }} of {{ $labels.job }}: {{ $value }}'
+          cure: 'Fix the cause, then retry or cancel them: docs/operations/runbook.md, "A job is stuck or has failed"'
+
+      - alert: RaftdJobStuck
+        expr: >-
+          last_over_time(max by (job, queue) (
+            raftd_queue_longest_run_seconds and on (job, instance) raftd_raft_is_leader == 1
+          )[2m:15s]) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job in the queue {{ $labels.queue | printf "%q" }} of {{ $labels.job }} has been running for {{ $value | humanizeDuration }}'
+          cure: 'Restart its worker, or cancel it: docs/operations/runbook.md, "A job is stuck or has failed"'
+
+      - alert: RaftdJobsWaiting
+        expr: >-
+          last_over_time(max by (job, queue) (
+            raftd_queue_oldest_wait_seconds and on (job, instance) raftd_raft_is_leader == 1
+          )[2m:15s]) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job in the queue {{ $labels.queue | printf "%q" }} of {{ $labels.job }} has been waiting for {{ $value | humanizeDuration }}'
+          cure: 'Start or add workers: docs/operations/runbook.md, "A job is stuck or has failed"'
+
+      - alert: RaftdQueuesUnmonitored
+        expr: max by (job) (raftd_queues_truncated) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} has more than 100 queues with jobs, and the others have no metrics or alerts'
+          cure: 'Check them with raftctl jobs, and use fewer queues'

@@ -30,17 +30,35 @@ WAIT = re.compile(r"(?m)^( *for:) \w+$")
 
 @pytest.fixture
 def cluster(programs, tmp_path, cleanup):
-    """Each node has served writes and reads. With TLS, for the metric of the certificate's expiry."""
+    """Each node has served writes and reads, and a queue has jobs. With TLS, for the certificate's expiry."""
     authority = Authority(programs.raftctl, tmp_path).file
     flags = [*PATIENT_FLAGS, f"--cluster-ca={authority}", "--http-cert=auto"]
     cluster = cleanup.enter_context(Cluster.on_free_ports(programs, tmp_path, flags, authorities=authority))
     cluster.start()
+    cluster.wait_upgraded()
     for node in cluster.nodes:
         with node.client(node.client_port, timeout=HANG_SECONDS) as client:
             for number in range(50):
                 client.put(f"/v1/kv/{node.node_id}/{number}", b"value")
                 client.get(f"/v1/kv/{node.node_id}/{number}")
+    with node.client(node.client_port, timeout=HANG_SECONDS) as client:
+        add_jobs(client)
     return cluster
+
+
+def add_jobs(client):
+    """One failed, one running and one waiting."""
+
+    def post(route, **body):
+        headers = {"Content-Type": "application/json"}
+        answer = client.request("POST", f"/v1/queues/mail/{route}", json.dumps(body).encode(), headers)
+        assert answer.status == 200, answer.body
+        return answer.json()
+
+    post("jobs", jobs=[{"id": name, "data": None} for name in "abc"])
+    job, _ = post("claim", worker="worker", count=2, lease_ttl=3600)["jobs"]
+    outcome = {"id": job["id"], "token": job["lease"]["token"], "result": "fatal", "reason": "no such user"}
+    post("claim", worker="worker", count=0, outcomes=[outcome])
 
 
 @pytest.fixture
@@ -115,6 +133,7 @@ def test_alerts_fire_when_leaders_die_and_every_panel_has_data(cluster, promethe
     leader = cluster.wait_leader()
     kill(leader, ("RaftdMemberSilent", leader.node_id), ("RaftdNextLossStopsWrites", None))
     wait_empty("dashboard queries have no result", lambda: [query for query in queries if not prometheus(query)])
+    wait_empty("alerts do not fire", lambda: {("RaftdJobsFailed", None)} - firing())
     kill(cluster.wait_leader(), ("RaftdNoLeader", None))
 
 
