@@ -3,6 +3,7 @@ empty one. It fails if the pages have a command that it has not typed.
 
 It is a separate process, because it needs its own network, mount and PID namespaces."""
 
+import json
 import re
 import shlex
 import subprocess
@@ -145,6 +146,29 @@ def diagnose(three: Machines) -> None:
     assert '"greeting"' in export
 
 
+def retry_and_cancel_jobs(machine: Machine) -> None:
+    """The jobs are those of the page's output."""
+    header = "sed 's/^/Authorization: Bearer /' /var/lib/raftd/cluster-*/operator-token"
+
+    def post(route: str, **body: object) -> str:
+        curl = f"curl -sS -H @- --cacert /etc/raftd/ca.pem --json {shlex.quote(json.dumps(body))}"
+        return machine.output(f"{header} | {curl} https://localhost:8001/v1/queues/mail/{route}")
+
+    post("jobs", jobs=[{"id": f"welcome/{name}", "data": {"to": name}} for name in ("ada", "bob")])
+    jobs = json.loads(post("claim", worker="mailer-1", count=2, lease_ttl=3600))["jobs"]
+    (token,) = (job["lease"]["token"] for job in jobs if job["id"] == "welcome/bob")
+    outcome = {"id": "welcome/bob", "token": token, "result": "fatal", "reason": "no such user"}
+    post("claim", worker="mailer-1", count=0, outcomes=[outcome])
+    post("jobs", jobs=[{"id": "welcome/eve", "data": {"to": "eve"}}])
+    machine.type(f"""{PAGES.take("raftctl jobs queues")}
+        {PAGES.take("raftctl jobs list")}
+        {PAGES.take("raftctl jobs show")}  # no such user
+        {PAGES.take("raftctl jobs retry")}
+        raftctl jobs list mail --state waiting  # welcome/bob
+        {PAGES.take("raftctl jobs cancel")}
+        raftctl jobs list mail --state running  # cancelled""")
+
+
 def undo_a_delete(three: Machines) -> None:
     """The deletes are those of the page's output."""
     db1 = three["db1"]
@@ -223,6 +247,7 @@ def operate(machines: Machines) -> None:
     add_and_remove_a_node(machines, three)
     replace_a_node_and_change_its_address(three)
     diagnose(three)
+    retry_and_cancel_jobs(three["db1"])
     undo_a_delete(three)
     lose_all_machines(three)
     lose_the_majority(three)
