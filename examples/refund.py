@@ -1,108 +1,122 @@
-"""A person approves a refund. The worker is killed just after the payment, and its successor does not pay again.
+"""A LangGraph agent behind a job queue. It remembers each customer, and refunds an order once a person approves.
 
-    pip install './clients/python[openai-agents]'
+    pip install './clients/python[langgraph]' langchain
     python examples/refund.py http://127.0.0.1:8001 http://127.0.0.1:8002 http://127.0.0.1:8003
 
-raftd cannot know whether a dead worker's tool has run, so the successor runs it again. The id of the call stays the
-same, and the payment service takes it as an idempotency key. The model is scripted, so this needs no API key.
+A web server would call `ask` and `decide`, and relay the events of their reply. Any number of processes can call
+`work`. The model is scripted, so this needs no API key. test_refund.py tests the handler.
 """
 
 import asyncio
-import os
-import signal
 import sys
-from http.client import HTTPConnection
-from http.server import BaseHTTPRequestHandler, HTTPServer
-from multiprocessing import get_context
-from threading import Thread
-from typing import Any
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, Self
 from uuid import uuid4
 
-from agents import Agent, function_tool, set_tracing_disabled
-from agents.testing import ModelCall, ModelStep, ScriptedModel, assistant_message, function_call
-from agents.tool_context import ToolContext
-from raftd import AsyncClient
-from raftd.openai_agents import RaftdSession, decide, pending_approvals, stream_reply
+import raftd
+from langchain.agents import create_agent
+from langchain.tools import ToolRuntime
+from langchain_core.language_models import BaseChatModel
+from langchain_core.messages import AIMessage, BaseMessage
+from langchain_core.outputs import ChatGeneration, ChatResult
+from langchain_core.runnables import RunnableConfig
+from langgraph.types import Command, interrupt
+from raftd.langgraph import RaftdSaver, RaftdStore, stream_reply, thread_replies
 
-set_tracing_disabled(True)
-requests: list[str] = []
-refunds: dict[str, str] = {}
-
-
-class Payments(BaseHTTPRequestHandler):
-    """Stands in for the payment provider, which executes each key once."""
-
-    def do_POST(self) -> None:
-        key, order = self.headers["Idempotency-Key"], self.path.removeprefix("/refunds/")
-        print(
-            f"payments: {order} was refunded already" if key in refunds else f"payments: refunded {order}", flush=True
-        )
-        requests.append(key)
-        refunds.setdefault(key, order)
-        self.send_response_only(200)
-        self.end_headers()
+Pay = Callable[[str, str], Awaitable[None]]
+"""Takes an order and an idempotency key."""
 
 
-def shop_agent(chat: str, payments_port: int, is_doomed: bool = False) -> Agent[Any]:
-    def pay(order: str, key: str) -> int:
-        connection = HTTPConnection("127.0.0.1", payments_port, timeout=30)
-        connection.request("POST", f"/refunds/{order}", headers={"Idempotency-Key": key})
-        return connection.getresponse().status
+class Shop:
+    """A thread's id is `USER/CHAT`."""
 
-    @function_tool(needs_approval=True)
-    async def refund(context: ToolContext[Any], order: str) -> str:
-        status = await asyncio.to_thread(pay, order, f"{chat}/{context.tool_call_id}")
-        if is_doomed:
-            os.kill(os.getpid(), signal.SIGKILL)
-        return "refunded" if status == 200 else "failed"
+    def __init__(self, client: raftd.AsyncClient, model: BaseChatModel, pay: Pay, queue: str = "shop"):
+        async def refund(order: str, runtime: ToolRuntime) -> str:
+            """Refunds an order."""
+            if not interrupt(f"Refund {order}?"):
+                return f"The refund of {order} was declined."
+            # A job can run again after the payment. The call's id stays the same, so the provider pays once.
+            await pay(order, f"{runtime.config['configurable']['thread_id']}/{runtime.tool_call_id}")
+            await store.aput(memories_of(runtime), order, {"status": "refunded"})
+            return f"{order} was refunded."
 
-    def respond(call: ModelCall) -> ModelStep:
-        if call.input[-1].get("type") == "function_call_output":
-            return ModelStep(output=[assistant_message("Your money is on its way.")])
-        return ModelStep(output=[function_call("refund", {"order": "A-17"}, call_id=uuid4().hex)])
+        async def recall(runtime: ToolRuntime) -> str:
+            """Lists the customer's refunds, from all of their chats."""
+            orders = [each.key for each in await store.asearch(memories_of(runtime))]
+            return f"Refunded so far: {', '.join(orders) or 'nothing'}."
 
-    return Agent(name="shop", tools=[refund], model=ScriptedModel([ModelStep.respond(respond)]))
+        store = RaftdStore(client)
+        self.client = client
+        self.queue = client.queue(queue)
+        self.graph = create_agent(model, [refund, recall], checkpointer=RaftdSaver(client), store=store)
+
+    async def ask(self, thread: str, question: str) -> raftd.AsyncReply:
+        """One write stores the question and queues its job."""
+        reply = thread_replies(self.client, thread).reply(uuid4().hex)
+        await reply.start(append=[question], job=self.queue.job({"thread": thread}))
+        return reply
+
+    async def approvals(self, thread: str) -> dict[str, str]:
+        """The text of each pending approval, by its id."""
+        state = await self.graph.aget_state({"configurable": {"thread_id": thread}})
+        return {each.id: each.value for each in state.interrupts}
+
+    async def decide(self, thread: str, approval: str, is_approved: bool) -> raftd.AsyncReply | None:
+        """Returns None if it was decided already, or a newer question has withdrawn it."""
+        job = self.queue.job({"thread": thread, "resume": {approval: is_approved}})
+        return await thread_replies(self.client, thread).resume(approval, job=job)
+
+    async def handle(self, job: raftd.Job) -> None:
+        """After an exception or a crash, the next attempt continues from the last checkpoint."""
+        thread = job.data["thread"]
+        input: Any = Command(resume=job.data["resume"]) if "resume" in job.data else None
+        config: RunnableConfig = {"configurable": {"thread_id": thread}}
+        async with thread_replies(self.client, thread).reply(str(job.reply_id)) as reply:
+            await stream_reply(reply, self.graph, input, config)
+
+    async def work(self, **options: Any) -> None:
+        await self.queue.work(self.handle, **options)
 
 
-async def run_job(urls: list[str], chat: str, reply_id: str, payments_port: int, is_doomed: bool) -> None:
-    """The job. Any worker may run it, any number of times."""
-    ttl = 3 if is_doomed else 15  # the successor waits this long
-    async with AsyncClient(*urls) as client:
-        session = RaftdSession(client, chat)
-        async with session.replies().reply(reply_id, lease_ttl=ttl) as reply, session.exclusive(lease_ttl=ttl) as held:
-            await stream_reply(reply, held, shop_agent(chat, payments_port, is_doomed))
+def memories_of(runtime: ToolRuntime) -> tuple[str, str]:
+    return "refunds", runtime.config["configurable"]["thread_id"].partition("/")[0]
 
 
-def doomed_worker(urls: list[str], chat: str, reply_id: str, payments_port: int) -> None:
-    asyncio.run(run_job(urls, chat, reply_id, payments_port, is_doomed=True))
+class ScriptedModel(BaseChatModel):
+    """Replace it with your model, such as `init_chat_model(…)`. This one calls a tool, and repeats its result."""
+
+    @property
+    def _llm_type(self) -> str:
+        return "scripted"
+
+    def bind_tools(self, tools: Sequence[Any], **_: Any) -> Self:
+        return self
+
+    def _generate(self, messages: list[BaseMessage], *_: Any, **__: Any) -> ChatResult:
+        text = messages[-1].text
+        name, arguments = ("refund", {"order": text.split()[-1]}) if text.startswith("Refund") else ("recall", {})
+        call = AIMessage("", tool_calls=[{"name": name, "args": arguments, "id": uuid4().hex}])
+        message = AIMessage(text) if messages[-1].type == "tool" else call
+        return ChatResult(generations=[ChatGeneration(message=message)])
 
 
-async def main(urls: list[str], payments_port: int) -> None:
+async def main(urls: list[str]) -> None:
+    async def pay(order: str, key: str) -> None:
+        print(f"payments: refunding {order}")
+
+    async def answer(reply: raftd.AsyncReply | None) -> str:
+        await shop.work(until_empty=True)
+        return (await reply.read()).text if reply else ""
+
     user = uuid4().hex
-    chat = f"{user}/chat"
-    async with AsyncClient(*urls) as client:
-        session = RaftdSession(client, chat, ttl=3600)
-        await session.replies().reply("question-1").start(append=["Refund order A-17."])
-        await run_job(urls, chat, "question-1", payments_port, is_doomed=False)
-
-        # Later, in any process.
-        (approval,) = await pending_approvals(client, user)
-        print(f"pending: {approval.tool} {approval.arguments}", flush=True)
-        reply = await decide(session, {approval.call_id: True})
-        assert reply, "the call is no longer pending"
-
-        job = (urls, chat, reply.id, payments_port)
-        worker = get_context("spawn").Process(target=doomed_worker, args=job)
-        worker.start()
-        await asyncio.to_thread(worker.join)
-        print("worker 1 was killed" if worker.exitcode == -signal.SIGKILL else "worker 1 has failed", flush=True)
-        await run_job(*job, is_doomed=False)
-        print(f"worker 2: {(await reply.read()).text}")
-        pending = await pending_approvals(client, user)
-        print(f"{len(requests)} requests, {len(refunds)} refund, {len(pending)} approvals pending")
+    async with raftd.AsyncClient(*urls) as client:
+        shop = Shop(client, ScriptedModel(), pay)
+        await answer(await shop.ask(f"{user}/monday", "Refund A-17"))
+        for approval, text in (await shop.approvals(f"{user}/monday")).items():
+            print(f"approval: {text}")
+            print("agent:", await answer(await shop.decide(f"{user}/monday", approval, is_approved=True)))
+        print("agent, in another chat:", await answer(await shop.ask(f"{user}/tuesday", "What did I get back?")))
 
 
 if __name__ == "__main__":
-    with HTTPServer(("127.0.0.1", 0), Payments) as payments:
-        Thread(target=payments.serve_forever, daemon=True).start()
-        asyncio.run(main(sys.argv[1:] or ["http://127.0.0.1:8001"], payments.server_port))
+    asyncio.run(main(sys.argv[1:] or ["http://127.0.0.1:8001"]))

@@ -17,7 +17,7 @@ from testbed.running import Arguments, run
 
 CLIENT = REPOSITORY / "clients" / "python"
 ADAPTERS = ["claude_agent", "google_adk", "openai_agents"]
-ADAPTER_EXAMPLES = [REPOSITORY / "examples" / name for name in ("conversation.py", "refund.py")]
+ADAPTER_EXAMPLES = [REPOSITORY / "examples" / "conversation.py"]
 ADAPTER_PAGES = [CLIENT / "CONVERSATIONS.md", REPOSITORY / "docs" / "reference" / "clients.md"]
 
 

@@ -1,8 +1,6 @@
 """Runs of the OpenAI Agents SDK that wait for a person."""
 
 import asyncio
-import subprocess
-import sys
 from itertools import count
 from unittest.mock import patch
 from uuid import uuid4
@@ -13,7 +11,6 @@ from agents.extensions.memory import EncryptedSession
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from cryptography.fernet import Fernet
 from framework_replies import Framework
-from guide import REPOSITORY
 from raftd import Conflict, NotFound, Put, SessionChanged
 from raftd.openai_agents import (
     PendingApproval,
@@ -377,16 +374,3 @@ def test_the_run_of_an_encrypted_session_is_encrypted(node):
         assert shop.mails == 1 and "secret" not in str(await shop.session.get_items())
 
     with_node(node, test)
-
-
-@pytest.mark.nightly(job="replies")
-def test_the_example_refunds_once(node):
-    command = [sys.executable, REPOSITORY / "examples/refund.py", node.url]
-    assert subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=300).stdout.splitlines() == [
-        'pending: refund {"order":"A-17"}',
-        "payments: refunded A-17",
-        "worker 1 was killed",
-        "payments: A-17 was refunded already",
-        "worker 2: Your money is on its way.",
-        "2 requests, 1 refund, 0 approvals pending",
-    ]
