@@ -41,7 +41,10 @@ async def reply(messages: list[dict[str, str]]) -> AsyncIterator[str]:
                     if chunk.get("error") or choice.get("finish_reason") in ("length", "content_filter"):
                         raise RuntimeError(chunk.get("error") or f"cut off by {choice['finish_reason']}")
     except Exception as error:
-        cause = f"HTTP {error.response.status_code}" if isinstance(error, httpx.HTTPStatusError) else ascii(error)
+        status = error.response.status_code if isinstance(error, httpx.HTTPStatusError) else 0
+        if status in (408, 429) or status >= 500 or isinstance(error, httpx.TransportError):
+            raise  # the queue retries the job
+        cause = f"HTTP {status}" if status else ascii(error)
         raise ReplyError(f"The model failed: {cause:.100}") from error
     raise ReplyError("The model failed: its response ended early")
 

@@ -52,10 +52,8 @@ class Example:
 
     @property
     def workers(self) -> list[int]:
-        """The ids of the processes that hold the queue's leases."""
-        leases = json.loads(self.stored("/v1/leases?prefix=queues/chat/"))["leases"]
-        owners = {int(lease["owner"].rpartition(":")[2]) for lease in leases}
-        return [pid for pid in descendants(self.process.pid) if pid in owners]
+        """The ids of their processes."""
+        return [pid for pid in descendants(self.process.pid) if b"spawn_main" in command_of(pid)]
 
     def nodes_with(self, text: str) -> set[str]:
         """The nodes whose files contain the text."""
@@ -73,10 +71,14 @@ def descendants(pid: int) -> list[int]:
     return direct + [each for child in direct for each in descendants(child)]
 
 
-def is_running(pid: int) -> bool:
+def command_of(pid: int) -> bytes:
     with suppress(OSError):
-        return bool(Path(f"/proc/{pid}/cmdline").read_bytes())
-    return False
+        return Path(f"/proc/{pid}/cmdline").read_bytes()
+    return b""
+
+
+def is_running(pid: int) -> bool:
+    return bool(command_of(pid))
 
 
 @contextmanager

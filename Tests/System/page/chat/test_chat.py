@@ -189,11 +189,21 @@ def test_a_chat_continues_beyond_the_context(visit, model):
     tab.shows(*shown, "d" * CONTEXT, "", note=re.compile("exceeds the model's context"))
 
 
-def test_a_failed_reply_never_looks_complete(visit, model):
-    tab = visit("unlucky")
+def test_a_reply_outlasts_an_outage_of_the_model(visit, model):
+    tab = visit("patient")
     model.replies["Busy"].status = 429
     tab.ask("Busy")
-    tab.shows("Busy", "", note="The model failed: HTTP 429")
+    tab.shows("Busy", "", note="Retrying…")
+    model.replies["Busy"].finish("one")
+    model.replies["Busy"].status = 200
+    tab.shows("Busy", "one")
+
+
+def test_a_failed_reply_never_looks_complete(visit, model):
+    tab = visit("unlucky")
+    model.replies["Denied"].status = 403
+    tab.ask("Denied")
+    tab.shows("Denied", "", note="The model failed: HTTP 403")
     for question, event in [("ended early", None), ("overloaded", '{"error": {"message": "overloaded"}}')]:
         tab.new_chat()
         begin(tab, model, question).events.append(event)

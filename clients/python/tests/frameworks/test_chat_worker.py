@@ -13,9 +13,9 @@ from testbed.node import Node
 def test_a_shutdown_finishes_the_reply(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     async def model(_: object) -> AsyncIterator[str]:
         has_begun.set()
-        # The worker withdraws its slots when it is told to stop.
-        while await anext(store.client.list("queues/chat/live/slots/"), None):
-            await asyncio.sleep(0.01)
+        await is_stopping.wait()
+        # Time for a worker that would cancel its handlers.
+        await store.queue.stats()
         yield "Hello"
 
     async def main() -> None:
@@ -25,9 +25,10 @@ def test_a_shutdown_finishes_the_reply(node: Node, monkeypatch: pytest.MonkeyPat
             reply = await chat.current_reply()
             async with import_module("app").lifespan(None):
                 await has_begun.wait()
+                is_stopping.set()
             assert await reply.read() == ReplyInfo("complete", None, "Hello")
 
-    has_begun = asyncio.Event()
+    has_begun, is_stopping = asyncio.Event(), asyncio.Event()
     monkeypatch.setenv("CHAT_NODES", node.url)
     monkeypatch.syspath_prepend(REPOSITORY / "examples/chat")
     store = import_module("store")
