@@ -16,7 +16,7 @@ from raftd.claude_agent import RaftdSessionStore, stream_reply
 from raftd.claude_agent._transcript import public_items
 from replies import LONG, crash, shown, status_of, until_text
 
-from .claude_api import count_answers, mock_api
+from .claude_api import OVERLOADED, count_answers, mock_api
 from .generated_claude import RESUME, ClaudeChat, Plan
 from .harness import with_client
 
@@ -274,6 +274,32 @@ async def test_turns_without_an_answer_leave_the_chat_usable(client):
     assert "cost" in (await agent.ask("/cost"))[0][0]
     assert await agent.ask("/compact") == ([], [])
     assert await agent.ask(FOLLOW_UP) == (["Noted."], [])
+
+
+@pytest.mark.extended
+@with_client
+async def test_an_outage_of_the_api_is_retried_by_the_queue_and_by_an_operator(client, monkeypatch):
+    async def model(request):
+        return [OVERLOADED] if is_down and "result of" in str(request) else await healthy(request)
+
+    async def handle(job):
+        attempts.append(job.attempt)
+        await agent.job(client, job.reply_id, QUESTION)
+
+    monkeypatch.setenv("CLAUDE_CODE_MAX_RETRIES", "0")
+    agent, attempts, is_down = Agent(client, ["plain"]), [], True
+    healthy, agent.model = agent.model, model
+    queue, reply = client.queue(agent.name), agent.replies().reply("r")
+    await reply.start(append=[QUESTION], job=queue.job(None), keep_partial=True)
+    await queue.work(handle, until_empty=True, attempts=2, backoff=0, lease_ttl=LONG)
+    assert (await shown(reply))[1] == {"status": "failed", "reason": "ConnectionError"} and attempts == [1, 2]
+    await client.session(reply.name).delete()
+    is_down = False
+    assert [await job.retry() async for job in queue.failed()] == [True]
+    await queue.work(handle, until_empty=True, attempts=1, lease_ttl=LONG)
+    assert texts_of((await shown(reply))[0]) == ["Round 0.", "All done."] and agent.world.tools == ["plain_0_0"]
+    said = [text for role, text in await agent.history() if role != "tool"]
+    assert said == [QUESTION, "Round 0.", "All done."] and not await agent.replies().pending()
 
 
 @with_client

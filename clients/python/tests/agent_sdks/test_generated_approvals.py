@@ -2,6 +2,7 @@
 
 import pytest
 from generated_decisions import check_decisions
+from generated_failures import check_failures
 
 from .generated_approvals import AdkGuide, ClaudeGuide, OpenAIGuide
 
@@ -25,3 +26,13 @@ def test_a_few_agents(node, guide):
 @pytest.mark.nightly(job="generated-agents")
 def test_many_agents(node, guide, seed):
     assert check_decisions(guide, node.url, seed, 200)
+
+
+@pytest.mark.extended
+def test_retried_jobs_of_a_few_agents(node, guide):
+    check_failures(guide, node.url, 1, 1 if guide is ClaudeGuide else 3)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_retried_jobs_of_many_agents(node, guide, seed):
+    check_failures(guide, node.url, seed, 50)

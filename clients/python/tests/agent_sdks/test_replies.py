@@ -175,6 +175,29 @@ def test_adk_continues_a_sequential_agent(node):
     with_node(node, test)
 
 
+@pytest.mark.parametrize(("code", "status"), [("RESOURCE_EXHAUSTED", "complete"), ("SAFETY", "failed")])
+def test_a_queue_retries_an_outage_that_adk_reports_as_an_event(node, code, status):
+    class Unreliable(Llm):
+        async def generate_content_async(self, llm_request, stream=False):
+            if errors:
+                yield LlmResponse(error_code=errors.pop(), error_message=INSTRUCTIONS)
+                return
+            async for response in super().generate_content_async(llm_request, stream):
+                yield response
+
+    async def test(client):
+        adk = ADK(client)
+        adk.root = lambda agent: agent.model_copy(update={"model": Unreliable(reach=adk.reach)})
+        queue, reply = client.queue(adk.user), adk.replies.reply("r")
+        await reply.start(job=queue.job(None))
+        await queue.work(lambda job: adk.job(job.reply_id), until_empty=True, backoff=0, lease_ttl=LONG)
+        assert (await reply.read()).status == status
+        assert await adk.texts() == [QUESTION, "Checking. ", "Sent."][: 3 if status == "complete" else 1]
+
+    errors = [code] * 2
+    with_node(node, test)
+
+
 def test_the_manual(node):
     async def test(client):
         adk = ADK(client)

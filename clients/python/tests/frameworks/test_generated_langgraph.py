@@ -2,6 +2,7 @@
 
 import pytest
 from generated_decisions import check_decisions
+from generated_failures import check_failures
 from generated_replies import check_agents
 
 from .generated_approvals import GraphApplication
@@ -37,3 +38,13 @@ def test_questions_during_the_approvals_of_a_few_agents(node):
 @pytest.mark.nightly(job="generated-agents")
 def test_questions_during_the_approvals_of_many_agents(node, seed):
     check_decisions(GraphApplication, node.url, seed, 200)
+
+
+@pytest.mark.extended
+def test_retried_jobs_of_a_few_agents(node):
+    check_failures(GraphApplication, node.url, 1, 3)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_retried_jobs_of_many_agents(node, seed):
+    check_failures(GraphApplication, node.url, seed, 50)
