@@ -132,6 +132,13 @@ extension StoredJob {
             machine.report(job, .error, delay: 77_000) == .waiting && machine.job("a")?.time == machine.time + 77_000)
     }
 
+    @Test mutating func theClaimThatReportsAnErrorLeavesTheJobToOthers() {
+        machine.add("a")
+        let job = machine.claim(1).taken[0]
+        #expect(machine.claim(1, after: [job.outcome(.error, delay: 0)]).taken.isEmpty)
+        #expect(machine.claim(1, by: "other").taken.map(\.name) == ["a"])
+    }
+
     @Test mutating func aLateSuccessCountsUnlessAnotherAttemptHasBegun() {
         machine.add("a", "b", "c")
         let first = machine.claim(3).taken

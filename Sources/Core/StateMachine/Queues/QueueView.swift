@@ -118,7 +118,7 @@ struct QueueView {
     private static let maximumClaimedBytes = 4 << 20
 
     /// What a claim of `count` jobs does to the waiting keys at `now`, in microseconds.
-    func steps(of claim: JobClaim, count: Int, at now: UInt64) -> [Step] {
+    func steps(of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]>, at now: UInt64) -> [Step] {
         let alone = leases.first(prefix: queue.aloneLeases)
         guard count > 0, alone?.value.owner != claim.worker else { return [] }
         var isolation = Isolation(claim, mayTakeAlone: alone == nil)
@@ -130,8 +130,8 @@ struct QueueView {
                 steps.append(.drop(job))
                 return examined < Self.maximumExamined
             }
-            if keys.contains(queue.running(job.id)) {
-                // It replaces a job whose attempt has not ended.
+            if skipped.contains(job.id) || keys.contains(queue.running(job.id)) {
+                // A job that replaces a running one waits for the end of that attempt.
             } else if isolation.isFatal(job.progress) {
                 steps.append(.setAside(job))
             } else if let isAlone = isolation.admit(

@@ -120,7 +120,9 @@ extension StateMachine {
         var result = ClaimOutcome(token: lastApplied)
         result.effects = outcomes.map { record($0, by: claim, in: queue) }
         for job in view(of: queue).orphans { bury(job, in: queue) }
-        for step in steps(of: claim, count: Int(claim.count), in: queue, at: queueTime) {
+        // A broken worker must not use up a job's attempts before the others have had a chance.
+        let failed = Set(outcomes.lazy.filter { $0.result == .error }.map(\.id))
+        for step in steps(of: claim, count: Int(claim.count), skipping: failed, in: queue, at: queueTime) {
             switch step {
             case .drop(let job): write(job.key, nil)
             case .setAside(let job):
@@ -135,9 +137,11 @@ extension StateMachine {
         return result
     }
 
-    func steps(of claim: JobClaim, count: Int, in queue: QueueLayout, at now: UInt64) -> [QueueView.Step] {
+    func steps(
+        of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]> = [], in queue: QueueLayout, at now: UInt64
+    ) -> [QueueView.Step] {
         let free = isFull ? Self.limitsWhenFull.running - keys.map.count(prefix: queue.running()) : count
-        return view(of: queue).steps(of: claim, count: min(count, free), at: now)
+        return view(of: queue).steps(of: claim, count: min(count, free), skipping: skipped, at: now)
     }
 
     private var isFull: Bool { members.smallestStateLimit > 0 && contentBytes > members.smallestStateLimit }
