@@ -15,7 +15,6 @@ extension APIServer {
         if let clientPort { addRequests(of: clientPort, to: &document) }
         etcd.addMetrics(to: &document)
         document.addQueues(of: replica.stateMachine, now: WallClock.milliseconds)
-        document.addFormerMetrics()
         let response: HTTPResponse = document.response
         metricsOfTurn = response
         loop.defer { [self] in metricsOfTurn = nil }

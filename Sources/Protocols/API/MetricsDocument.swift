@@ -4,8 +4,6 @@ public import HTTP
 /// The body of `GET /metrics` in the Prometheus text format, version 0.0.4.
 public struct MetricsDocument {
     private var text = ""
-    /// The whole numbers so far, by their series: `name` or `name{label="value"}`.
-    private(set) var numbers: [String: UInt64] = [:]
 
     public init() {}
 
@@ -65,7 +63,6 @@ public struct MetricsDocument {
     private mutating func line(_ name: String, _ labels: String, _ value: String) {
         let series = labels.isEmpty ? name : "\(name){\(labels)}"
         text += "\(series) \(value)\n"
-        numbers[series] = UInt64(value)
     }
 
     private static func seconds(_ nanoseconds: UInt64) -> String {

@@ -59,7 +59,7 @@ public enum TimelineDocuments {
         var members: [JSONValue] = []
         var documents: [JSONObject] = []
         for (nodeID, body) in bodies.sorted(by: { $0.nodeID < $1.nodeID }) {
-            // discarded: a release before 0.10 has no timeline, and another node may respond at the address
+            // discarded: another server may respond at the address
             let document = body.flatMap { try? JSONParser.parse($0) }?.object
             let isGenuine = document?["node_id"]?.string == nodeID && document?["cluster_id"]?.string == clusterID
             members.append(["node_id": .string(nodeID), "samples": (isGenuine ? document?["samples"] : nil) ?? .null])

@@ -66,19 +66,12 @@ def _rest_of_call(text: str, start: int) -> str:
     return text[start:]
 
 
-def former_names(sources: SwiftSources) -> dict[str, list[str]]:
-    """Each name of release 0.1, with the series whose sum it is."""
-    rows = re.findall(r'(?m)^ *\("(\w+)", (.+)\),$', sources.text("FormerMetrics"))
-    return {name: re.findall(r'(?:raftd|process)_\w+(?:\{\w+="\w+"\})?', series) for name, series in rows}
-
-
 def metric_sections(sources: SwiftSources, exposition: str) -> str:
     """`exposition` is a response of /metrics."""
     metrics = metrics_in(sources)
     types = {metric.name: metric.type for metric in metrics}
-    former = former_names(sources)
     for name, kind in re.findall(r"(?m)^# TYPE (\w+) (\w+)$", exposition):
-        if name not in former and types.get(name) != kind:
+        if types.get(name) != kind:
             raise SourceMismatch(
                 f"/metrics has the {kind} `{name}`, which was not found in the Swift sources: "
                 "rebuild raftd, or update scripts/lib/reference/metrics.py"
@@ -90,8 +83,3 @@ def metric_sections(sources: SwiftSources, exposition: str) -> str:
         rows[title].append([f"`{metric.name}`", metric.type, label, prose(metric.help)])
     head = ["Metric", "Type", "Label", "Description"]
     return blocks(*(blocks(f"## {title}", table(head, rows[title])) for title in SECTIONS if rows[title]))
-
-
-def former_table(sources: SwiftSources) -> str:
-    rows = [[f"`{name}`", " + ".join(f"`{one}`" for one in series)] for name, series in former_names(sources).items()]
-    return table(["Former name", "Current series"], rows)

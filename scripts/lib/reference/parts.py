@@ -46,7 +46,6 @@ def parts(swift: SwiftSources) -> dict[str, Callable[[], str]]:
         "tools": lambda: tools.tool_sections(node().tools),
         "resources": lambda: tools.resource_table(node().resource_templates),
         "metrics": lambda: metrics.metric_sections(swift, node().metrics),
-        "former metrics": lambda: metrics.former_table(swift),
         "python": lambda: python_sections(Package(read(CLIENTS / "python" / "src", "raftd/**/*.py"))),
         "javascript": lambda: javascript_sections(
             Declarations(read(CLIENTS / "javascript" / "types", "*.d.ts")),
