@@ -58,7 +58,7 @@ def use_sessions():
     assert call(sessions.latest_entry, "user/chat").data == "hello"
     assert call(sessions.get_session, "user/chat").state["a"] == 1
     assert call(sessions.list_sessions).sessions == ["user/chat"]
-    assert call(sessions.list_sessions, detail=True, state=True).sessions[0].state["a"] == 1
+    assert call(sessions.list_sessions, detail=True, state=True).sessions[0]["state"]["a"] == 1
     assert call(sessions.search_sessions, text="hello").matches[0].index == 1
     assert len(call(sessions.stream_session, "user/chat")) == 2
     call(sessions.fork_session, "user/chat", body=models.Fork(to="copy"))

@@ -13,8 +13,21 @@ def after_load_schema(context: HookContext, schema: BaseSchema) -> None:
     schema.validate()
 
 
+def beyond_64_bits(value: object) -> object:
+    """The document's integers are signed, for generated clients. The node also accepts the larger unsigned ones."""
+    if isinstance(value, dict):
+        return {name: beyond_64_bits(each) for name, each in value.items()}
+    if isinstance(value, list):
+        return [beyond_64_bits(each) for each in value]
+    is_unsigned = re.fullmatch(r"[0-9]{19,20}", str(value)) and 1 << 63 <= int(value) < 1 << 64
+    return type(value)(1 << 64) if is_unsigned and isinstance(value, int | str) else value
+
+
 @schemathesis.hook
 def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
+    case.query.update(beyond_64_bits(dict(case.query)))
+    if isinstance(case.body, dict):
+        case.body.update(beyond_64_bits(case.body))
     # Its example of a header is "0", whatever the pattern says.
     for name in ("If-Lease", "End-Lease"):
         if case.headers.get(name) == "0":

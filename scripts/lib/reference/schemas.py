@@ -8,8 +8,8 @@ LARGEST_BOUND = 1 << 53
 
 
 def alternatives(schema: JSON) -> list[JSON]:
-    """The leaves of oneOf and anyOf, without null."""
-    choices = schema.get("oneOf") or schema.get("anyOf")
+    """The leaves of anyOf, without null. An untyped value has it in `then`."""
+    choices = (schema if "type" in schema else schema.get("then", schema)).get("anyOf")
     if choices:
         return [leaf for choice in choices for leaf in alternatives(choice)]
     return [] if schema.get("type") == "null" else [schema]

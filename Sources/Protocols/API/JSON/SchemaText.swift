@@ -8,6 +8,10 @@ import StateMachine
 /// - A name followed by `|null`.
 /// - `[SCHEMA]`: an array.
 /// - `{"fields": {…}}`: an object with only these properties. They are required unless their name ends in `?`.
+///
+/// The result suits generators of clients: enumerations have the type string, and numbers a 64-bit format. Generated
+/// unions do not work, so a `oneOf` becomes one object or an untyped value. Its alternatives move to `then`, which
+/// validators check and generators ignore.
 enum SchemaText {
     /// The expanded schema. A lone name needs no quotes.
     static func schema(_ text: String) -> JSONValue {
@@ -52,7 +56,7 @@ enum SchemaText {
         """
         {"any": {},
          "count": {"type": "integer", "minimum": 0},
-         "index": {"type": "integer", "minimum": 0, "maximum": \(UInt64.max)},
+         "index": {"type": "integer", "minimum": 0},
          "seconds": {"type": "number", "minimum": \(Lease.seconds.lowerBound), "maximum": \(Lease.seconds.upperBound)},
          "binary": {"type": "string", "format": "binary"},
          "time": {"type": "string", "format": "date-time"},
@@ -64,6 +68,45 @@ enum SchemaText {
 
     @_optimize(none)
     private static func expanded(_ schema: JSONValue) -> JSONValue {
+        guard var keywords = unabbreviated(schema).object else { return schema }
+        if keywords["enum"] != nil || keywords["const"] != nil { keywords["type"] = "string" }
+        let types: [JSONValue] = keywords["type"].map { $0.array ?? [$0] } ?? []
+        if types.contains("integer") { keywords["format"] = "int64" }
+        if types.contains("number") { keywords["format"] = "double" }
+        guard let alternatives = keywords["oneOf"] else { return .object(keywords) }
+        if let object = merged(alternatives.array?.compactMap(\.object) ?? []) { return object }
+        keywords["oneOf"] = nil
+        keywords["if"] = true
+        keywords["then"] = ["anyOf": alternatives]
+        return .object(keywords)
+    }
+
+    /// One object with the properties of all alternatives, whose `then` allows only their combinations; `nil` unless
+    /// they are objects.
+    @_optimize(none)
+    private static func merged(_ alternatives: [JSONObject]) -> JSONValue? {
+        guard alternatives.allSatisfy({ $0["properties"] != nil }) else { return nil }
+        var properties: JSONObject = JSONObject()
+        var required: [JSONValue] = alternatives[0]["required"]?.array ?? []
+        var combinations: [JSONValue] = []
+        for alternative in alternatives {
+            let members: [JSONObject.Member] = alternative["properties"]?.object?.members ?? []
+            let needed: [JSONValue] = alternative["required"]?.array ?? []
+            for member in members { properties[member.key] = member.value }
+            required = required.filter(needed.contains)
+            let allowed: JSONValue = .object(JSONObject(members.map { JSONObject.Member(key: $0.key, value: true) }))
+            combinations +=
+                alternative["then"]?.object?["anyOf"]?.array
+                ?? [["properties": allowed, "required": .array(needed), "additionalProperties": false]]
+        }
+        return [
+            "type": "object", "properties": .object(properties), "required": .array(required),
+            "additionalProperties": false, "if": true, "then": ["anyOf": .array(combinations)],
+        ]
+    }
+
+    @_optimize(none)
+    private static func unabbreviated(_ schema: JSONValue) -> JSONValue {
         if let name = schema.string { return named(name) }
         if let items = schema.array?.first { return ["type": "array", "items": expanded(items)] }
         guard var keywords = schema.object else { return schema }

@@ -109,8 +109,7 @@ extension OpenAPISchemas {
 
     /// The schemas of MCP and of etcd's API, whose own specifications define the messages.
     static let protocols: String = """
-        {"JSONRPC": {"anyOf": ["object", ["any"]],
-            "description": "A JSON-RPC 2.0 message or batch, as the Model Context Protocol defines it."},
+        {"JSONRPC": {"description": "A JSON-RPC 2.0 message or batch, as the Model Context Protocol defines it."},
          "EtcdMessage": {"type": "object",
             "description": "The JSON form of the call's message in etcd's API. A stream is a sequence of objects; in a \
         response, each is a line with `result` or `error`."},

@@ -23,7 +23,7 @@ enum OpenAPISchemas {
             "resource?": {"enum": ["kv", "sessions", "heaps", "leases"],
                 "description": "With `forbidden`: the kind of rule that the token lacks."},
             "port?": {"enum": ["client", "cluster"], "description": "With `unknown_route`: the port that responds."}}},
-         "Done": {"fields": {"ok": {"const": true}}},
+         "Done": {"fields": {"ok": "boolean"}},
          "Written": {"fields": {"revision": "count"}},
          "Deleted": {"fields": {"revision": "count", "deleted": "boolean"}}}
         """#
@@ -91,7 +91,8 @@ enum OpenAPISchemas {
     private static let sessions: String = """
         {"Session": {"fields": {\(sessionFields), "state": "object"}},
          "Sessions": {"fields": {
-            "sessions": [{"anyOf": ["string", {"fields": {"name": "string", \(sessionFields), "state?": "object"}}]}],
+            "sessions": [{"description": "A name, or an object with `detail=true`.", "oneOf": ["string",
+                {"fields": {"name": "string", \(sessionFields), "state?": "object"}}]}],
             "next": "string|null"}},
          "Matches": {"fields": {"next": "string|null",
             "matches": [{"fields": {"session": "string", "index": "index", "timestamp": "time", "excerpt": "string"}}]}},
@@ -106,14 +107,15 @@ enum OpenAPISchemas {
                 "description": "Seconds after the last write; null removes the TTL."},
             "writer?": {"type": ["boolean", "null"],
                 "description": "true binds the log to the lease in If-Lease or End-Lease; false unbinds it."},
-            "close?": {"anyOf": ["boolean", {"fields": {"reason?": "Name|null", "stopped?": "boolean|null"}}, "null"],
+            "close?": {"oneOf": ["boolean", {"fields": {"reason?": "Name|null", "stopped?": "boolean|null"}}, "null"],
                 "description": "Closes the log after the appends. Without `writer`, it stops a bound log."},
             "keys?": {"anyOf": [\(steps(keyWrites)), "null"]}}},
          "SessionWritten": {"fields": {"revision?": "count", "epoch?": "count", "next_index?": "count",
             "created?": "boolean", "changed_at?": "time", "dry_run?": "boolean", "limit?": "count|null",
-            "info?": "Session|null"},
+            "info?": "Session|null", "lease_token?": "count|null"},
             "description": "A write has the first five members. A dry run has `dry_run`, and as `limit` the node's \
-        --max-session-size. `info` comes with `info=true`, unless the read fails."},
+        --max-session-size. `info` comes with `info=true`, unless the read fails. After a write, so does the token of the \
+        lease with the log's name, if the caller may read it."},
          "RevisionMismatch": {"fields": {"error": "string",
             "code": {"enum": ["revision_mismatch", "index_mismatch", "lease_lost"]},
             "revision?": "integer|null", "next_index?": "count"}},

@@ -14,7 +14,7 @@ extension OpenAPITag {
                     answer: "Queue"),
                 .init(
                     request: "POST /v1/queues/{name}/jobs", id: "addJobs", summary: "Adds jobs atomically.",
-                    body: "NewJobs", answer: "AddedJobs"),
+                    body: "JobsToAdd", answer: "AddedJobs"),
                 .init(
                     request: "POST /v1/queues/{name}/claim", id: "claimJobs",
                     summary: "Records the outcomes of a worker's attempts, and takes due jobs, each under a lease.",
@@ -52,9 +52,9 @@ extension OpenAPISchemas {
             "failed": "count", "workers": "count", "oldest_wait": "number|null", "longest_run": "number|null"},
             "description": "`workers` counts those that hold a job. The times are in seconds."},
          "Queues": {"fields": {"queues": ["Queue"], "next": "string|null"}},
-         "NewJob": {"fields": {"id": "JobID", "data": "any", "delay?": \(delay), "replace?": "boolean"}},
-         "NewJobs": {"fields": {
-            "jobs": {"type": "array", "minItems": 1, "maxItems": \(QueueCommand.maximumJobs), "items": "NewJob"}}},
+         "JobToAdd": {"fields": {"id": "JobID", "data": "any", "delay?": \(delay), "replace?": "boolean"}},
+         "JobsToAdd": {"fields": {
+            "jobs": {"type": "array", "minItems": 1, "maxItems": \(QueueCommand.maximumJobs), "items": "JobToAdd"}}},
          "AddedJobs": {"fields": {"added": ["boolean"], "revision": "count"},
             "description": "`false` means that a job with that ID is waiting, delayed or running, and stays."},
          "AttemptOutcome": {"fields": {"id": "JobID", "token": "index",

@@ -138,7 +138,7 @@ extension QueryParameter {
     // MARK: Backups, purges and usage
 
     static let logIndex = QueryParameter(
-        "from", #"{"type": "integer", "minimum": 1, "maximum": \#(UInt64.max)}"#,
+        "from", #"{"type": "integer", "minimum": 1}"#,
         "The index of the first entry. Without it, the page is empty.")
     static let purgeIndex = QueryParameter(
         "index", "index", "The index that starting the purge returned. By default the last.")
