@@ -48,22 +48,36 @@ public enum SessionWrites {
             call = APICall(.read(.dryRun(try request.underLease(operation)), .linearizable), written)
         }
         guard try request.flag("info") == true else { return call }
-        let summary: Query = .session(.summary(session: try request.name()))
+        let name: [UInt8] = try request.name()
+        // discarded: a caller that may not read the lease gets no `lease_token`
+        let lease: ClientRequest.Body? =
+            isDryRun ? nil : try? request.caller.admit(.read(.lease(.get(name: name)), .stale))
         call.followUp = { result in
             switch result {
             case .outcome(.session(.written)), .dryRunPassed: break
             default: return nil
             }
-            // A dry run has just brought this node up to date.
-            return APICall(.read(summary, isDryRun ? .stale : .linearizable)) { answer in
-                // The write has succeeded, so a failed read only omits `info`.
-                guard case .session(.summary(let found)) = answer else { return written(result) }
-                return success(result, reserving: 480 + answer.byteCount) { json in
-                    json.pair("info", found) { found, json in json.object { $0.pairs(of: found) } }
-                }
+            // A dry run has just brought this node up to date. The write has succeeded, so a failed read only omits `info`.
+            var info: APICall = APICall(.read(.session(.summary(session: name)), isDryRun ? .stale : .linearizable)) {
+                success(result, summary: $0, lease: nil)
             }
+            info.followUp = { summary in
+                guard let lease, case .session(.summary) = summary else { return nil }
+                return APICall(lease) { success(result, summary: summary, lease: $0) }
+            }
+            return info
         }
         return call
+    }
+
+    /// The success of a write or a dry run, with the answers to the reads after it.
+    private static func success(_ result: Answer, summary: Answer, lease: Answer?) -> HTTPResponse {
+        success(result, reserving: 480 + summary.byteCount) { json in
+            if case .session(.summary(let found)) = summary {
+                json.pair("info", found) { found, json in json.object { $0.pairs(of: found) } }
+            }
+            if case .lease(.lease(let held)) = lease { json.pair("lease_token", held?.token) { $1.value($0) } }
+        }
     }
 
     /// - Parameter more: writes further members.

@@ -77,7 +77,8 @@ public final class Watch: EventSource {
     /// `Last-Event-ID` takes precedence over the query, since a client that reconnects repeats its first URL.
     /// - Throws: 400 for a malformed position.
     public static func start(_ request: APIRequest) throws(APIError) -> Start {
-        let parts: [Substring] = request.http.headers.first("last-event-id")?.split(separator: "+", maxSplits: 1) ?? []
+        let parts: [Substring] =
+            request.http.headers.first("last-event-id")?.split(separator: "+", omittingEmptySubsequences: false) ?? []
         if parts.count == 2, let position = EventPosition(id: String(parts[0])),
             let index = Decimal.number(String(parts[1]))
         {
