@@ -40,7 +40,6 @@ def cluster(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Ite
     """Three nodes, which the tests of one file share."""
     with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("cluster"), PATIENCE) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster
 
 
@@ -67,6 +66,5 @@ def closed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iter
     flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto", *PATIENCE]
     with Cluster.on_free_ports(programs, folder / "data", flags, authorities=operator.authorities) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield Closed(cluster, operator)
     os.umask(mask)

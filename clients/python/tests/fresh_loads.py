@@ -56,7 +56,6 @@ def distant_cluster(programs: Programs, data: Path) -> Iterator[dict[str, str]]:
         pytest.skip(reason)
     with Network(3) as network, network.cluster(programs, data, FLAGS) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         leader = cluster.wait_leader()
         near, far = (node for node in cluster.nodes if node is not leader)
         network.set_around(far.site, Link(rtt_ms=60))

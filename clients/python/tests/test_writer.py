@@ -68,7 +68,6 @@ def url(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterato
     flags = [f"--max-append-size={MAX_APPEND_SIZE}", "--max-value-size=100000"]
     with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster.nodes[0].url
 
 

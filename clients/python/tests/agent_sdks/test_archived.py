@@ -24,7 +24,6 @@ def archiving(programs, tmp_path_factory):
     flags = ["--archive-after=0", "--election-timeout-min=4000", "--election-timeout-max=4500"]
     with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("archiving"), flags, count=1) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster.nodes[0]
 
 

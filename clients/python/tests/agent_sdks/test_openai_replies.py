@@ -324,7 +324,6 @@ def test_the_records_of_a_run_fit_a_low_append_size(programs, tmp_path):
 
     with Cluster.on_free_ports(programs, tmp_path, ["--max-append-size=64KiB"], count=1) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         with_node(cluster.nodes[0], test)
 
 

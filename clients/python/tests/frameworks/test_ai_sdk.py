@@ -278,7 +278,6 @@ def test_an_unknown_format_is_rejected(client, readers):
 def test_a_failover_is_invisible_and_an_outage_is_an_error(programs, tmp_path):
     with Cluster.on_free_ports(programs, tmp_path, []) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         leader = cluster.wait_leader()
         urls = [leader.url, *(node.url for node in cluster.nodes if node is not leader)]
         with Client(*urls, timeout=50) as client, reading(urls, timeout=8) as readers:

@@ -47,7 +47,6 @@ def test_threads_exceed_the_state_limit_and_continue_after_a_restore(
     flags = [f"--max-state-size={limit}MiB", *PATIENCE]
     with Cluster.on_free_ports(programs, tmp_path / "first", flags) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         urls = [node.url for node in cluster.nodes]
         if workers:
             with ProcessPoolExecutor(workers, get_context("spawn")) as pool:
@@ -78,7 +77,6 @@ def test_threads_exceed_the_state_limit_and_continue_after_a_restore(
 def test_a_full_cluster_names_the_remedies_and_they_work(programs, tmp_path, clock, random, caplog):
     with Cluster.on_free_ports(programs, tmp_path, ["--max-state-size=1MiB", "--archive-after=never"], 1) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         url = cluster.nodes[0].url
         with Client(url, timeout=50) as client, released("0.11").Client(url, timeout=50) as old:
             saver = RaftdSaver(client, ttl={"default_ttl": 10, "refresh_on_read": True}, part_size=20_000)

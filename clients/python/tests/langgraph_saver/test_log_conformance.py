@@ -26,7 +26,6 @@ test_nested_calls = test_both_worlds.test_invoke_works_inside_of_the_nodes_of_an
 def cluster(programs, tmp_path_factory):
     with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("archiving"), FLAGS) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster
 
 

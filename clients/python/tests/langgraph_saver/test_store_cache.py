@@ -46,7 +46,6 @@ def secured(new_cluster):
 
     cluster = new_cluster("--peers", "", count=1)
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     [node] = cluster.nodes
     with Client(node.url, timeout=50) as worker, Client(node.url, token=node.operator_token, timeout=50) as operator:
         yield worker, operator, allow

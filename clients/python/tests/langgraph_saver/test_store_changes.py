@@ -83,7 +83,7 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
         client.purge()
         await run(25)
         raftctl.restore(node, backup)
-        cluster.wait_upgraded()
+        cluster.wait_ready(timeout=60)
         model = saved
         await run(25)
         await copy_back()
@@ -119,7 +119,6 @@ def test_workers_agree_with_the_model_across_purges_restores_and_copies(
     raftctl = Raftctl(programs, tmp_path)
     raftctl.connect(node)
     cluster.start(timeout=60)
-    cluster.wait_upgraded()
     model, workers = Model(), []
     with Client(node.url, timeout=50) as client:
         exchanges = record(client, monkeypatch)
