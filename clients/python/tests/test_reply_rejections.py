@@ -9,7 +9,11 @@ from uuid import uuid4
 import pytest
 from javascript_actor import javascript
 from raftd import AsyncClient, Client, InvalidRequest, Message, Put, RaftdError, SessionChanged
+from raftd._lease import claim_for
+from raftd._leases import Terms, acquire
+from raftd._session_writes import Write
 from replies import stored
+from servers import forward, serving
 from testbed.cluster import Cluster
 
 LIMIT = 600_000
@@ -110,6 +114,26 @@ def test_a_start_beyond_the_size_of_a_log_keeps_the_open_reply(small_url, starte
         too_large = bisect(range(SESSION_LIMIT), False, key=lambda size: not accepts(size, is_stopped=True))
         assert accepts(too_large - 1, is_stopped=False)
         assert not any(accepts(too_large + excess, is_stopped=False) for excess in (0, 1000))
+
+
+@pytest.mark.parametrize("has_job", [False, True])
+def test_a_start_that_supersedes_takes_four_requests(url, starter, has_job):
+    def respond(request):
+        requests.append(f"{request.method} {request.path}")
+        return forward(request, url)
+
+    requests = []
+    with serving(respond) as proxy, Client(proxy) as counted, Client(url) as client:
+        starts, chat = starter(proxy), client.session(uuid4().hex)
+        (old := chat.reply("old")).start(append=["first"])
+        if has_job:
+            # A job that does not notice the end, and so does not race with the start.
+            token = client._transport.call(acquire(Terms(old.name, "job", 600, "", 0), 0))
+            client._transport.run(old._log.log.write(Write(as_writer=True), lease=claim_for(old.name, token)))
+        assert starts(counted.session(chat.name), {"append": [{"text": "second"}]})
+        assert len(requests) == 4, requests
+        assert (old.read().status, chat.current_reply().id, client.holder(old.name)) == ("superseded", "new", None)
+        assert len(stored(chat)) == 2
 
 
 def test_a_write_during_the_checks_keeps_the_open_reply(url, monkeypatch):
