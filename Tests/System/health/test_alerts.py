@@ -35,7 +35,6 @@ def cluster(programs, tmp_path, cleanup):
     flags = [*PATIENT_FLAGS, f"--cluster-ca={authority}", "--http-cert=auto"]
     cluster = cleanup.enter_context(Cluster.on_free_ports(programs, tmp_path, flags, authorities=authority))
     cluster.start()
-    cluster.wait_upgraded()
     for node in cluster.nodes:
         with node.client(node.client_port, timeout=HANG_SECONDS) as client:
             for number in range(50):

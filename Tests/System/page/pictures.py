@@ -29,7 +29,6 @@ def test_incident(browser: Browser, new_cluster: Callable[..., Cluster]) -> None
     """After the crash of the leader and two changes of members, a follower is shut down."""
     cluster = new_cluster(count=4, founders=3)
     cluster.start(cluster.nodes[:3])
-    cluster.wait_upgraded()
     incident = cause_incident(cluster, samples=5)
     with load(cluster):
         incident.joined.stop()

@@ -77,7 +77,6 @@ def test_a_late_visitor_sees_the_incident(
     with Cluster.on_free_ports(programs, tmp_path, flags, count=4, founders=3, authorities=authority) as cluster:
         cluster.poll_seconds = 0.1
         cluster.start(cluster.nodes[:3], timeout=60)
-        cluster.wait_upgraded()
         monitor = is_secure and new_caller(require_tokens(cluster.wait_leader()), "monitor", read=["metrics"])
         incident = cause_incident(cluster)
         killed, removed, successor = (node.node_id for node in (incident.killed, incident.removed, incident.successor))
@@ -126,7 +125,6 @@ def test_a_late_visitor_sees_the_incident(
 def test_a_clean_stop_is_no_failure(browser: Browser, new_cluster: Callable[..., Cluster], is_leader: bool) -> None:
     cluster = new_cluster(*PATIENT_FLAGS)
     cluster.start()
-    cluster.wait_upgraded()
     leader, (follower, observer) = roles(cluster)
     stopped = leader if is_leader else follower
     wait_samples(observer, 1)
@@ -148,7 +146,6 @@ def test_a_clean_stop_is_no_failure(browser: Browser, new_cluster: Callable[...,
 def test_requests_fail_without_a_majority(browser: Browser, new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster()
     cluster.start()
-    cluster.wait_upgraded()
     leader, (follower, survivor) = roles(cluster)
     world = World(cluster, browser)
     with load(cluster):

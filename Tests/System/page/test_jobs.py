@@ -24,7 +24,6 @@ def world(node_clock, new_cluster, browser):
     """One node for each test, because failed jobs change every tab."""
     cluster = new_cluster(count=1)
     cluster.start()
-    cluster.wait_upgraded()
     world = World(cluster, browser)
     yield world
     complaints = list(world.complaints)

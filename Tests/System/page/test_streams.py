@@ -12,7 +12,6 @@ class Reply:
     """The bound writer of a log."""
 
     def __init__(self, world: World, name: str):
-        world.cluster.wait_upgraded()
         self.filler = Filler(world.cluster.nodes[1])
         self._name = name
         self._token = self.filler.lease(name, "worker", 600)

@@ -26,7 +26,6 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
     """A node of its own, since a large thread leaves heaps, and another test measures those of the shared cluster."""
     with Cluster.on_free_ports(Programs.find(), tmp_path, ["--peers=", *STEADY_FLAGS], count=1) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         yield cluster
 
 

@@ -53,7 +53,6 @@ def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> 
     folder = pytestconfig.getoption("tour") or tmp_path
     with Cluster.on_free_ports(Programs.find(), tmp_path) as cluster:
         cluster.start()
-        cluster.wait_upgraded()
         filler = Filler(cluster.nodes[0])
         fill_keys_and_leases(filler)
         fill_sessions_and_heaps(filler)

@@ -52,7 +52,6 @@ class Stage:
         self.cluster = cleanup.enter_context(Cluster.on_free_ports(Programs.find(), folder, PATIENCE))
         self.cluster.poll_seconds = 0.1
         self.cluster.start()
-        self.cluster.wait_upgraded()
         leader = self.cluster.wait_leader()
         create = [self.cluster.programs.raftctl, "token", "create", "app", "--admin", "--endpoints", leader.url]
         self.token = subprocess.check_output([*create, "--token-file", leader.operator_token], text=True).strip()
