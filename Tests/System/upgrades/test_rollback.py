@@ -112,7 +112,8 @@ def test_a_standalone_node_rolls_back(plan, old, programs, tmp_path, cleanup):
     cluster.restart(node, programs.raftd)
     wait_format([node], NEWEST_FORMAT)
     expect_rejected_directory(node, old)
-    cluster.restart(node, programs.raftd)
+    node.arguments[0] = str(programs.raftd)
+    cluster.start()
     expect_conversation([node], 2)
 
 
