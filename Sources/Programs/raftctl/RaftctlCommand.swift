@@ -43,7 +43,7 @@ struct RaftctlCommand: ParsableCommand {
                     ForkCommand.self,
                     HeapGroupCommand.self, HeapsCommand.self,
                     TagCommand.self,
-                    LeasesCommand.self, ReleaseCommand.self, LockCommand.self,
+                    LeasesCommand.self, ReleaseCommand.self, LockCommand.self, JobsCommand.self,
                 ]),
             CommandGroup(name: "Security", subcommands: [TokensCommand.self, CertificateCommand.self]),
             CommandGroup(

@@ -47,6 +47,7 @@ enum CommandPath {
         var path: [String] = []
         var options: [String] = takeGlobalOptions(from: &rest)
         var commands: [any ParsableCommand.Type] = root.configuration.subcommands
+        var hasDefault: Bool = false
         while !commands.isEmpty, let word = rest.first, !word.hasPrefix("-"), word != "help" {
             rest.removeFirst()
             options += takeGlobalOptions(from: &rest)
@@ -60,9 +61,10 @@ enum CommandPath {
             }
             path.append(word)
             commands = command.configuration.subcommands
+            hasDefault = command.configuration.defaultSubcommand != nil
         }
         // Without a command, the error should be about the next word, not about the options.
-        return commands.isEmpty ? path + options + rest : path + rest
+        return commands.isEmpty || hasDefault ? path + options + rest : path + rest
     }
 
     private static func takeGlobalOptions(from words: inout ArraySlice<String>) -> [String] {
