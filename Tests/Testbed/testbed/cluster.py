@@ -164,16 +164,6 @@ class Cluster:
     def _wait_ready(self, node: Node, timeout: float) -> None:
         self.wait_for(f"{node.node_id} to be ready", lambda: node.is_ready, timeout)
 
-    def wait_upgraded(self, timeout: float = 60.0) -> None:
-        """Until the running nodes have applied the entry that enables the current log format. A new cluster is ready
-        before that, but follows the rules of older releases, and keeps them if a member stops."""
-
-        def is_upgraded(node: Node) -> bool:
-            answer = node.ask("/health")
-            return answer is not None and answer.status == 200
-
-        self.wait_for("the current log format", lambda: all(map(is_upgraded, self.running)), timeout)
-
     def wait_leader(self, nodes: list[Node] | None = None, timeout: float = 30.0) -> Node:
         """The leader that all running nodes, or these, agree on."""
         return self.wait_for("one leader", lambda: self._leader(nodes or self.running), timeout)
