@@ -7,6 +7,9 @@ from typing import Any
 
 from .holding import despite_cancellation, in_background
 
+_cancelled: set[asyncio.Task[None]] = set()
+"""An event loop keeps no task alive."""
+
 
 class Monitor(nullcontext[None]):
     """The counterpart of `threading.Condition`. Tasks need no lock."""
@@ -47,18 +50,19 @@ class Interrupter:
 
 
 class Background:
-    """Work that nobody waits for."""
+    """Work that nobody waits for. Keep a reference to it until it is done or cancelled."""
 
-    def __init__(self, work: Callable[[], Awaitable[None]], name: str):
-        self._task = in_background(_awaiting(work))
-        self._task.set_name(name)
+    def __init__(self, work: Callable[[], Coroutine[Any, Any, None]], name: str):
+        self._task = asyncio.create_task(work(), name=name)
 
     @property
     def is_done(self) -> bool:
         return self._task.done()
 
     def cancel(self) -> None:
-        self._task.cancel()
+        if self._task.cancel():
+            _cancelled.add(self._task)
+            self._task.add_done_callback(_cancelled.discard)
 
 
 async def run_to_end(work: Callable[[], Awaitable[None]]) -> None:
