@@ -15,7 +15,7 @@ import raftd
 async def main(role: str, urls: list[str]) -> None:
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
-    async with raftd.AsyncClient(*urls, timeout=120) as client:
+    async with raftd.AsyncClient(*urls, timeout=50) as client:
         queue = client.queue("upgrade")
 
         async def add(name: str, **options: Any) -> None:

@@ -34,7 +34,13 @@ def test_new_workers_finish_the_jobs_of_old_ones(plan, programs, old_cluster, sp
 
     def wait_progress():
         done = len(keys("done/"))
-        eventually("the old workers to finish jobs", lambda: len(keys("done/")) > done + 10)
+
+        def has_progressed():
+            for each in (producer, stopped, killed):
+                assert each.process.poll() is None, (each.wait(), each.output)
+            return len(keys("done/")) > done + 10
+
+        eventually("the old workers to finish jobs", has_progressed)
 
     def stop(process):
         process.process.terminate()
