@@ -1,7 +1,5 @@
 // What can go wrong. Each message says what happened, to what, and what to do.
 
-import { check, MAX_DELAY_SECONDS, SECONDS } from "./arguments.js";
-
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
   /**
@@ -94,10 +92,9 @@ export class RetryAfter extends Error {
   /** @param {number | string} seconds Also as in a `Retry-After` header. @param {string} [message] */
   constructor(seconds, message = `retry after ${seconds} s`) {
     super(message);
-    check("the delay of RetryAfter", seconds, SECONDS);
-    this.seconds = Number(seconds);
-    if (!(this.seconds >= 0 && this.seconds <= MAX_DELAY_SECONDS)) {
-      throw new RangeError(`the delay of RetryAfter must be 0 to ${MAX_DELAY_SECONDS} seconds, not ${seconds}`);
+    this.seconds = Number(String(seconds).trim() || NaN);
+    if (!(this.seconds >= 0 && this.seconds <= 1e9)) {
+      throw new RangeError(`the delay of RetryAfter must be 0 to 1,000,000,000 seconds, not ${seconds}`);
     }
   }
 }

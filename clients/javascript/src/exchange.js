@@ -37,6 +37,17 @@ function isRejection(answer) {
     : answer.isFromNode || answer.status < 500;
 }
 
+/**
+ * Throws TypeError for a value that no header can have. Plain ones skip `Headers`, whose first use loads all of `fetch`.
+ * @param {Record<string, string>} headers @returns {Record<string, string>}
+ */
+function validHeaders(headers) {
+  const isPlain = Object.values(headers).every((value) =>
+    typeof value === "string" && /^[!-~]+( [!-~]+)*$/.test(value)
+  );
+  return isPlain ? headers : Object.fromEntries(new Headers(headers));
+}
+
 export class Exchange {
   /** Whether the request may have reached the node. */
   wasSent = false;
@@ -95,7 +106,7 @@ export class Exchange {
     const { token } = this.#credentials;
     const given = typeof token === "function" ? await token() : token;
     this.#authorization = token === undefined ? {} : { Authorization: `Bearer ${tokenOf(given)}` };
-    const headers = Object.fromEntries(new Headers({ ...request.headers, ...this.#authorization }));
+    const headers = validHeaders({ ...request.headers, ...this.#authorization });
     await request.upload?.finishReference(this.#observer);
     try {
       const undecided = this.#node.needsVerification && await this.#verify(seconds);

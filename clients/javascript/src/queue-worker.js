@@ -6,7 +6,7 @@ import { tickOf } from "./lease.js";
 import { Attempt, CLEANUP_SECONDS, POSTPONED, RELEASE } from "./queue-attempt.js";
 import { Renewals } from "./queue-leases.js";
 import { QueuedReply } from "./reply-queue.js";
-import { uniqueId, warn } from "./runtime.js";
+import { warn } from "./runtime.js";
 import { Deadline, forwardAbort, sleep, soon } from "./time.js";
 import { jsonBody } from "./wire.js";
 
@@ -34,6 +34,7 @@ export class Worker {
   #outcomes = [];
   /** @type {Set<{ count: number, deadline: Deadline }>} In flight. */
   #claims = new Set();
+  #claimCount = 0;
   #replyWrites = 0;
   #isWaiting = false;
   #isDue = false;
@@ -117,14 +118,14 @@ export class Worker {
 
   /** @param {number} count @param {[Attempt, JobOutcome][]} reported */
   async #claim(count, reported) {
-    const { transport, leaseTtl, closing: { signal } } = this.#context;
+    const { transport, worker, leaseTtl, closing: { signal } } = this.#context;
     const claim = { count, deadline: new Deadline(leaseTtl) };
     this.#claims.add(claim);
     const outcomes = reported.map(([{ claimed, lease }, { publicReason: _, ...outcome }]) => {
       return { id: claimed.id, token: lease.token, ...outcome };
     });
     // All retries have one key, so that the jobs of a lost response are not left to die.
-    const options = { idempotencyKey: await uniqueId(), signal };
+    const options = { idempotencyKey: `${worker}/${this.#claimCount++}`, signal };
     const response = await this.#persist(() => transport.write(this.#request({ count, outcomes }), options), signal);
     this.#claims.delete(claim);
     if (!response) return;

@@ -48,7 +48,7 @@ export async function uniqueId() {
 
 /** A unique name by which an operator finds this process: its host and its id, and a random suffix. */
 export async function processName() {
-  const suffix = (await uniqueId()).slice(0, 8);
+  const suffix = (await uniqueId()).slice(0, 16);
   // Deno would ask for a permission.
   if (!hasNodeModules || process.versions.deno) return `js-${suffix}`;
   return `${(await nodeModule("os")).hostname().replace(/[^\w.-]/g, "").slice(0, 64)}-${process.pid}-${suffix}`;
