@@ -4,6 +4,7 @@ import signal
 import sys
 import threading
 import time
+from contextlib import closing
 from subprocess import PIPE
 from uuid import uuid4
 
@@ -96,16 +97,14 @@ def test_a_return_after_a_lost_lease_counts_unless_the_handler_knew(node: Node, 
         assert attempts == [1, 2][:runs] and queue.stats().failed == 0
 
 
-@pytest.mark.filterwarnings("ignore:coroutine.*never awaited")
 def test_an_asynchronous_handler_does_not_complete_its_job(node: Node) -> None:
     async def handle() -> None:
         pass
 
-    stop = threading.Event()
-    with Client(node.url, timeout=50) as client:
+    with Client(node.url, timeout=50) as client, closing(handle()) as coroutine:
         queue = client.queue(uuid4().hex)
         queue.add(None)
-        queue.work(lambda _: stop.set() or handle(), attempts=1, lease_ttl=LONG, grace=LONG, stop=stop)  # type: ignore[func-returns-value]
+        queue.work(lambda _: coroutine, attempts=1, lease_ttl=LONG, until_empty=True)
         assert "returned an awaitable" in next(queue.failed()).reason
 
 

@@ -136,12 +136,10 @@ async def test_terminating_a_forked_child_spares_the_worker(_: AsyncClient, queu
 
 @pytest.mark.extended
 @with_queue
-async def test_an_exit_in_a_task_is_a_death_of_its_job_only(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_an_exit_in_a_task_is_a_crash(_: AsyncClient, queue: AsyncQueue) -> None:
     for id in "before", "exit", "after":
         await queue.add(None, id=id)
-    assert run_program(queue) == 1
-    assert [(await queue._call("GET", f"/jobs/{id}"))["deaths"] for id in ["before", "exit", "after"]] == [0, 1, 0]
-    assert [run_program(queue) for _ in range(5)] == [1, 1, 1, 1, 0]
+    assert [run_program(queue) for _ in range(6)] == [1, 1, 1, 1, 1, 0]
     assert [job.id async for job in queue.failed()] == ["exit"]
 
 

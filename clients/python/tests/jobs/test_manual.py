@@ -1,6 +1,8 @@
 """The programs in the pages on job queues."""
 
+import os
 import re
+import signal
 import subprocess
 import sys
 from collections.abc import AsyncIterator
@@ -72,7 +74,10 @@ async def test_curl_adds_and_runs_jobs(client: AsyncClient, _: AsyncQueue) -> No
     for block in manual.blocks(REFERENCE):
         assert block.rpartition("  # ")[2].strip() in subprocess.check_output(command(block), text=True)
     with children.start(command(*manual.blocks(REFERENCE, "bash")), stdout=subprocess.PIPE) as script:
-        assert script.stdout and [script.stdout.readline() for _ in "12"] == [b"Welcome, ada\n"] * 2
-        await until(has_retried)
+        try:
+            await until(has_retried)
+        finally:
+            os.killpg(script.pid, signal.SIGKILL)
+        assert script.communicate()[0] == b"Welcome, ada\n" * 2
     assert await queue.remove("bad") == 1
     assert [each.key async for each in client.list("queues/mail/jobs/")] == []

@@ -54,7 +54,7 @@ FAULTS: dict[str, tuple[int, str, Edit, Edit]] = {
         3,
         "fatal",
         (WORKER, r'if "data" in attempt\.job', 'if attempt.job["deaths"] < 2'),
-        ("queue-attempt.js", r"if \(deaths > 0\)", 'if (deaths > 1) return { result: "fatal" }; if (deaths > 0)'),
+        ("queue-attempt.js", "let overdue;", 'if (this.claimed.deaths > 1) return { result: "fatal" }; let overdue;'),
     ),
     "a stop counts": (
         4,

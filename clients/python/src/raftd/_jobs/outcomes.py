@@ -14,8 +14,7 @@ Outcome = dict[str, Any]
 DONE, RELEASE, STOPPING = ({"result": each} for each in ("done", "release", "stopping"))
 POSTPONED: Outcome = {"result": "release", "delay": 1}
 UNDECODABLE = {"result": "fatal", "reason": "the job cannot be decoded"}
-ATTEMPT: ContextVar[object] = ContextVar("raftd job", default=None)
-"""Identifies the attempt in its handler, and in the tasks that the handler starts."""
+IS_IN_HANDLER = ContextVar("raftd job", default=False)  # Also in the tasks that it starts.
 
 
 def outcome_of(error: BaseException, retries: int) -> Outcome:
@@ -48,16 +47,15 @@ def is_signal(error: BaseException) -> bool:
     return isinstance(error, KeyboardInterrupt) or any(f.f_code in handlers for f, _ in walk_tb(error.__traceback__))
 
 
-def has_caused(attempt: object, error: SystemExit) -> bool:
-    """Whether a task of the attempt has ended the event loop. Only asyncio's own loop shows which task it was."""
-    owners = [frame.f_locals.get("self") for frame, _ in walk_tb(error.__traceback__)]
-    callbacks: list[Any] = [each for each in owners if isinstance(each, Handle)]
-    return not is_signal(error) and (not callbacks or callbacks[0]._context.get(ATTEMPT) is attempt)
+def is_crash(error: SystemExit) -> bool:
+    """Whether a handler's task may have ended the event loop. The traceback shows the task unless it was awaited."""
+    owners: list[Any] = [frame.f_locals.get("self") for frame, _ in walk_tb(error.__traceback__)]
+    return not is_signal(error) and all(e._context.get(IS_IN_HANDLER) for e in owners if isinstance(e, Handle))
 
 
 def _reset_signals_of_child() -> None:
     """A process that a handler forks would ignore `terminate()`, and pass the signal to the worker's event loop."""
-    if ATTEMPT.get() is not None:
+    if IS_IN_HANDLER.get():
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
 

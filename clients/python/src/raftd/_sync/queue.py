@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
 from math import inf
-from typing import Any, Protocol
+from typing import Any
 
 from .._arguments import check
 from .._errors import Conflict, NotFound
@@ -16,14 +16,10 @@ from .._jobs.job import QueueStats
 from .._jobs.layout import Layout, NewJob
 from .._keys import if_match
 from .._lease import Claim
-from .._messages import new_key, query, segment
+from .._messages import Call, Page, new_key, paged, query, segment
 from .._operations.reply_queue import QueuedReply
 from .transport import Transport
-from .worker import TICK_SECONDS, Handler, Worker
-
-
-class StopEvent(Protocol):
-    def is_set(self) -> bool: ...
+from .worker import TICK_SECONDS, Handler, StopEvent, Worker
 
 
 class FailedJob:
@@ -108,16 +104,13 @@ class Queue:
         outlasts outages, but raises if the cluster rejects its token or settings at the start."""
         check(handler=handler, concurrency=concurrency, attempts=attempts, writer_lease_ttl=lease_ttl)
         check(backoff=backoff, grace=grace, timeout=(timeout := inf if timeout is None else timeout))
-        if not (concurrency >= 1 and attempts >= 1 and lease_ttl >= 1):
-            raise ValueError("concurrency, attempts and lease_ttl must be at least 1")
-        if not (backoff >= 0 and grace >= 0 and timeout > 0):
-            raise ValueError("backoff and grace must be at least 0, and timeout more than 0")
+        if not (min(concurrency, attempts) >= 1 and lease_ttl >= 1 and backoff >= 0 and grace >= 0 and timeout > 0):
+            raise ValueError("concurrency, attempts and lease_ttl must be >= 1, backoff and grace >= 0, timeout > 0")
         if stop is not None and not hasattr(stop, "is_set"):
             raise TypeError(f"stop must be an Event, or None, not {type(stop).__name__}")
         terms = {"concurrency": int(concurrency), "attempts": int(attempts), "lease_ttl": float(lease_ttl)}
         terms["backoff"] = min(float(backoff), 3600.0)
-        is_stop_set = stop.is_set if stop else lambda: False
-        Worker(self._transport, self._layout, handler, terms, timeout, until_empty, is_stop_set).work(grace)
+        Worker(self._transport, self._layout, handler, terms, timeout, until_empty, stop).work(grace)
 
     def stats(self) -> QueueStats:
         """Counts the jobs by state."""
@@ -127,7 +120,7 @@ class Queue:
     def failed(self, prefix: str = "") -> Iterator[FailedJob]:
         """Iterates over the jobs that were set aside and whose id has this prefix."""
         check(job_prefix=prefix)
-        for job in self._list(state="failed", prefix=prefix, data="true"):
+        for job in self._transport.items(self._page({"state": "failed", "prefix": prefix, "data": "true"})):
             yield FailedJob(self, job)
 
     def cancel(self, id: str) -> bool:
@@ -144,16 +137,16 @@ class Queue:
 
     def remove(self, prefix: str, *, wait: float = 60.0) -> int:
         """Deletes the jobs whose id has this prefix, which must not be empty, and returns their number. Running jobs
-        lose their leases, and it waits for their handlers to end. Raises Conflict if one still runs after `wait`
-        seconds."""
+        lose their leases. It waits for their handlers, and raises Conflict if one still runs after `wait` seconds."""
         check(job_prefix=prefix, wait=wait)
         if not prefix:
             raise ValueError("prefix must not be empty")
+        running = self._page({"state": "running", "prefix": prefix})
         deadline, count = self._transport.cluster.clock() + wait, 0
         while True:
             result = self._call("DELETE", "/jobs" + query(prefix=prefix))
             count += int(result["cancelled"])
-            ids = [job["id"] for job in self._list(state="running", prefix=prefix) if "cancelled" in job]
+            ids = [job["id"] for job in self._transport.items(running) if "cancelled" in job]
             if not (result["more"] or ids):
                 return count
             if not result["more"] and self._transport.cluster.clock() >= deadline:
@@ -164,8 +157,6 @@ class Queue:
     def _call(self, method: str, route: str, headers: dict[str, str] | None = None) -> Any:
         return self._transport.call(self._layout.call(method, route, "", headers))
 
-    def _list(self, **filters: str) -> Iterator[dict[str, Any]]:
-        page: dict[str, Any] = {}
-        while not page or page["next"] is not None:
-            page = self._call("GET", "/jobs" + query(**filters, start_after=page.get("next")))
-            yield from page["jobs"]
+    def _page(self, filters: dict[str, str], after: str | None = None) -> Call[Page[dict[str, Any]]]:
+        request = self._layout.call("GET", "/jobs" + query(**filters, start_after=after)).request
+        return paged(request, "jobs", dict, lambda cursor: self._page(filters, cursor))

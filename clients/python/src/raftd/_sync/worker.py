@@ -12,7 +12,7 @@ from functools import partial
 from inspect import isasyncgen, isawaitable, isgenerator
 from math import inf
 from os import getpid
-from typing import Any
+from typing import Any, NamedTuple, Protocol
 
 from .._errors import Forbidden, InvalidRequest, LeaseLost, RaftdError, Unauthorized, Unavailable, WrongAddress
 from .._jobs import outcomes
@@ -31,8 +31,13 @@ from .transport import Transport
 TICK_SECONDS = 0.1
 CLEANUP_SECONDS = 1.0
 MAX_BATCH = 200
+ENDED = LeaseLost("the job's attempt has ended. Wait for its background work in the handler.")
 Handler = Callable[[Job], object]
 _isolated: dict[int, "Attempt"] = {}  # By process. A fatal job of one queue must not kill another's that runs alone.
+
+
+class StopEvent(Protocol):
+    def is_set(self) -> bool: ...
 
 
 @dataclass(eq=False, repr=False)
@@ -45,15 +50,14 @@ class Attempt:
     is_cancelled: bool = False
     deadline: float = inf  # Of the time limit, and after an interruption, of the handler's cleanup.
     outcome: outcomes.Outcome | None = None  # Of an interruption, whatever the handler does afterwards.
-    public_reason: str = ""
+    public_reason: str = outcomes.UNDECODABLE["reason"]  # Until the handler fails.
 
 
-@dataclass
-class Claim:
-    count: int
+class Claim(NamedTuple):
+    slots: int
     reports: list[tuple[Attempt, outcomes.Outcome]]
     sent_at: float
-    key: str = field(default_factory=new_key)
+    key: str
 
 
 @dataclass
@@ -64,7 +68,7 @@ class Worker:
     terms: dict[str, Any]  # The settings that each claim sends.
     timeout: float
     until_empty: bool
-    is_stop_set: Callable[[], bool]
+    stop: StopEvent | None
 
     def __post_init__(self) -> None:
         self.terms["worker"] = f"{this_process()[-100:]}-{new_key()[:8]}"
@@ -84,12 +88,15 @@ class Worker:
 
     def work(self, grace: float) -> None:
         try:
-            self._supervise(lambda: self._is_stopping or self._failure or self.is_stop_set(), inf)
+            self._supervise(self._should_stop, inf)
         finally:
             self._is_stopping = True
             run_to_end(partial(self._shut_down, grace))
         if self._failure:
             raise self._failure
+
+    def _should_stop(self) -> object:
+        return self._is_stopping or self._failure or (self.stop and self.stop.is_set())
 
     def _shut_down(self, grace: float) -> None:
         def is_settled() -> bool:
@@ -122,8 +129,8 @@ class Worker:
                         self._interrupt(attempt, str(error), self._failed(attempt, error))
                     elif attempt.lease.lost:
                         self._interrupt(attempt, "its lease is lost")
-                self._start("claim 0", partial(self._serve, 0), True)
-                self._start("claim 1", partial(self._serve, 1), True)
+                for lane in range(2):
+                    self._start(f"claims {lane}", partial(self._serve, lane), True)
                 self._start("renew", self._renew, self._held and now >= self._renew_at)
                 self._start("replies", self._update_replies, self._reply_updates)
                 self._monitor.notify_all()
@@ -154,9 +161,9 @@ class Worker:
             # The process has stalled. It may yet complete its jobs, so it must not claim them again.
             self._paused_until = now + CLEANUP_SECONDS
         self._awake_at = now
-        if self._is_stopping or self._alone or now < self._paused_until or self.is_stop_set():
+        if self._alone or now < self._paused_until or self._should_stop():
             return 0
-        return int(self.terms["concurrency"] - len(self._running) - sum(each.count for each in self._claims.values()))
+        return int(self.terms["concurrency"] - len(self._running) - sum(each.slots for each in self._claims.values()))
 
     def _serve(self, lane: int) -> None:
         """Two lanes claim half of the slots each, so that handlers run meanwhile. Lane 0 also waits for jobs."""
@@ -168,7 +175,7 @@ class Worker:
         while not self._is_closed:
             if claim := self._claims.get(lane):
                 members = [outcome | {"id": a.job["id"], "token": a.lease.token} for a, outcome in claim.reports]
-                call = self.queue.claim(self.terms | {"count": claim.count, "outcomes": members})
+                call = self.queue.claim(self.terms | {"count": claim.slots, "outcomes": members})
                 self._receive(lane, self.transport.call(call, key=claim.key))
             with self._monitor:
                 self._monitor.wait_for(has_work)
@@ -176,7 +183,7 @@ class Worker:
                 with self._monitor:
                     count = min(self._free_slots(), (self.terms["concurrency"] + 1) // 2, MAX_BATCH)
                     if count or self._reports:
-                        self._claims[lane] = Claim(count, self._reports[:MAX_BATCH], self._clock())
+                        self._claims[lane] = Claim(count, self._reports[:MAX_BATCH], self._clock(), new_key())
                         del self._reports[:MAX_BATCH]
 
     def _wait(self) -> bool:
@@ -195,11 +202,10 @@ class Worker:
     def _receive(self, lane: int, response: dict[str, Any]) -> None:
         with self._monitor:
             claim = self._claims[lane]
-            self._has_backlog = len(response["jobs"]) == claim.count if claim.count else self._has_backlog
+            self._has_backlog = len(response["jobs"]) == claim.slots if claim.slots else self._has_backlog
             for (attempt, outcome), state in zip(claim.reports, response["outcomes"], strict=True):
                 if state == "failed" or (state, outcome["result"]) == ("waiting", "error"):
-                    reason = attempt.public_reason or outcome.get("reason", "")
-                    self._announce(attempt.job, reason if state == "failed" else None)
+                    self._announce(attempt.job, attempt.public_reason if state == "failed" else None)
                 if outcome is not outcomes.STOPPING:
                     self._forget(attempt)
             for job in response["failed"]:
@@ -250,7 +256,7 @@ class Worker:
                 if _isolated.setdefault(getpid(), attempt) is not attempt:
                     return self._finish(attempt, outcomes.POSTPONED)
                 time.sleep(2 * TICK_SECONDS)  # Other workers release theirs, which would count as dying alone.
-            if not (self._is_stopping or self.is_stop_set() or attempt.lease._is_nearly_over):
+            if not (self._should_stop() or attempt.lease._is_nearly_over):
                 outcome = self._attempt(attempt) if "data" in attempt.job else outcomes.UNDECODABLE
         finally:
             self._finish(attempt, outcome)
@@ -263,7 +269,7 @@ class Worker:
 
     def _attempt(self, attempt: Attempt) -> outcomes.Outcome:
         """A lost job is released. If its lease has expired, the cluster has counted a death already."""
-        outcomes.ATTEMPT.set(attempt)
+        outcomes.IS_IN_HANDLER.set(True)
         attempt.deadline = self._clock() + self.timeout
         job = Job(attempt.job, lease := JobLease(attempt.lease))
         if attempt.job["deaths"]:
@@ -275,7 +281,7 @@ class Worker:
             started = self.handler(job)
             attempt.is_cancellable = isawaitable(started)
             result = started if attempt.is_cancellable else started
-            if isawaitable(result) or isgenerator(started) or isasyncgen(started):
+            if result is not None and (isawaitable(result) or isgenerator(started) or isasyncgen(started)):
                 raise TypeError("the handler returned an awaitable or a generator. Only AsyncClient awaits handlers.")
             # A handler that was told to stop may have returned before its work was complete.
             return outcomes.RELEASE if lease._is_loss_known or attempt.is_cancelled else outcomes.DONE
@@ -283,12 +289,12 @@ class Worker:
             error = raised
         if not isinstance(error, Exception):
             let_others_run()  # When a program ends, asyncio cancels the handlers together with the worker.
-            if isinstance(ending := sys.exception(), SystemExit) and outcomes.has_caused(attempt, ending):
+            if isinstance(ending := sys.exception(), SystemExit) and outcomes.is_crash(ending):
                 ending.code = ending.code or 1
-                return self._failed(attempt, ending) | {"result": "died"}
-            if outcomes.is_signal(error):
-                self._failure, self._is_stopping = error, True
-            if self._is_stopping:
+                self._warn(f"job {job.id!r} dies, since a task has ended the process.", ending)
+                return {"result": "died"}
+            self._failure = error if outcomes.is_signal(error) else self._failure
+            if self._should_stop():
                 return outcomes.RELEASE
         return outcomes.RELEASE if attempt.lease.lost else self._failed(attempt, error)
 
@@ -316,9 +322,10 @@ class Worker:
                 self._alone = None if attempt is self._alone else self._alone
                 if _isolated and _isolated.get(getpid()) is attempt:
                     del _isolated[getpid()]
-                self._monitor.notify_all()
+                if len(self._reports) == 1:
+                    self._monitor.notify_all()
 
     def _forget(self, attempt: Attempt) -> None:
         self._held.discard(attempt)
-        attempt.lease._lose(LeaseLost("the job's attempt has ended. Wait for its background work in the handler."))
+        attempt.lease._lose(ENDED)
         attempt.guard.__exit__(None, None, None)
