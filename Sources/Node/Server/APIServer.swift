@@ -159,9 +159,8 @@ final class APIServer {
         options.refusal = { [unowned self] error, request in
             if [.unauthorized, .forbidden].contains(error.status) { replica.audit(.refused(error.message)) }
             if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }
-            guard let request, routes.speaksJSONRPC(request.route) else {
-                return routes.response(to: error, of: request)
-            }
+            guard let request else { return error.response }
+            guard routes.speaksJSONRPC(request.route) else { return routes.response(to: error, of: request) }
             return sse?.refuse(request, APIError(error)) ?? MCPEndpoint.response(to: error, of: request)
         }
         server.replace(options: options, idleMilliseconds: APIServer.idleMilliseconds) {

@@ -185,7 +185,7 @@ enum OpenAPI {
         ("/tokens/{", "name", "Identifier", "The name of the token."),
         ("/backups/{", "name", "hex16", "The ID of the backup, which the client chooses at random."),
         ("/queues/{", "name", "QueueName", "The name of the queue, percent-encoded."),
-        ("{id}", "id", "JobID", "The ID of the job, percent-encoded."),
+        ("{id}", "id", "Key", "The ID of the job, percent-encoded."),
         ("/chunks/{", "name", "hex64", "The SHA-256 of the chunk."),
         (
             "{name}", "name", "Name",

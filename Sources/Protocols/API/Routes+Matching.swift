@@ -92,9 +92,8 @@ public struct Routes: Sendable {
     }
 
     /// The response to a request that was rejected before its body had arrived.
-    /// - Parameter request: `nil` if its head is malformed.
-    public func response(to error: HTTPParseError, of request: HTTPRequest?) -> HTTPResponse {
-        guard error.status == .contentTooLarge, let request, let route = request.route.map({ routes[$0] }) else {
+    public func response(to error: HTTPParseError, of request: HTTPRequest) -> HTTPResponse {
+        guard error.status == .contentTooLarge, let route = request.route.map({ routes[$0] }) else {
             return error.response
         }
         var error: HTTPParseError = error

@@ -49,9 +49,9 @@ public enum SessionWrites {
         }
         guard try request.flag("info") == true else { return call }
         let name: [UInt8] = try request.name()
+        let question: ClientRequest.Body = .read(.lease(.get(name: name)), .stale)
         // discarded: a caller that may not read the lease gets no `lease_token`
-        let lease: ClientRequest.Body? =
-            isDryRun ? nil : try? request.caller.admit(.read(.lease(.get(name: name)), .stale))
+        let lease: ClientRequest.Body? = isDryRun ? nil : try? request.caller.admit(question)
         call.followUp = { result in
             switch result {
             case .outcome(.session(.written)), .dryRunPassed: break

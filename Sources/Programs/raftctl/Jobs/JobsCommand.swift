@@ -191,9 +191,9 @@ struct JobArguments: ParsableArguments {
         {
             throw absence
         }
+        guard response.status == .ok else { throw ServerError(response).failure }
         // discarded: `document` reports what is wrong with the response
-        let job: JSONValue? =
-            response.status == .ok ? try? JSONParser.parse(response.body, tolerance: .verbatim("data")) : nil
+        let job: JSONValue? = try? JSONParser.parse(response.body, tolerance: .verbatim("data"))
         return (try job?.object ?? response.document(), response.body)
     }
 }

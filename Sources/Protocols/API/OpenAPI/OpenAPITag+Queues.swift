@@ -41,7 +41,7 @@ extension OpenAPITag {
 }
 
 extension OpenAPISchemas {
-    private static let delay = #"{"type": "number", "minimum": 0, "maximum": \#(NewJob.maximumDelay)}"#
+    private static let delay = #"{"type": ["number", "null"], "minimum": 0, "maximum": \#(NewJob.maximumDelay)}"#
 
     static let queues: String = """
         {"QueueName": {"type": "string", "minLength": 1, "maxLength": \(QueueLayout.maximumNameCount),
@@ -52,22 +52,22 @@ extension OpenAPISchemas {
             "failed": "count", "workers": "count", "oldest_wait": "number|null", "longest_run": "number|null"},
             "description": "`workers` counts those that hold a job. The times are in seconds."},
          "Queues": {"fields": {"queues": ["Queue"], "next": "string|null"}},
-         "JobToAdd": {"fields": {"id": "JobID", "data": "any", "delay?": \(delay), "replace?": "boolean"}},
+         "JobToAdd": {"fields": {"id": "JobID", "data": "any", "delay?": \(delay), "replace?": "boolean|null"}},
          "JobsToAdd": {"fields": {
             "jobs": {"type": "array", "minItems": 1, "maxItems": \(QueueCommand.maximumJobs), "items": "JobToAdd"}}},
          "AddedJobs": {"fields": {"added": ["boolean"], "revision": "count"},
             "description": "`false` means that a job with that ID is waiting, delayed or running, and stays."},
-         "AttemptOutcome": {"fields": {"id": "JobID", "token": "index",
+         "AttemptOutcome": {"fields": {"id": "Key", "token": "index",
             "result": {"type": "string", "enum": \(SchemaText.list(AttemptOutcome.results.map(\.key)))},
-            "reason?": "string", "delay?": \(delay)}},
+            "reason?": "string|null", "delay?": \(delay)}},
          "Claim": {"fields": {
             "worker": {"type": "string", "minLength": 1, "maxLength": \(QueueLayout.maximumWorkerCount),
                 "pattern": "^[^/\\\\u0000]+$"},
-            "count?": {"type": "integer", "minimum": 0, "maximum": \(QueueCommand.maximumJobs)},
-            "outcomes?": {"type": "array", "maxItems": \(QueueCommand.maximumJobs), "items": "AttemptOutcome"},
-            "wait?": {"type": "number", "minimum": 0, "maximum": \(LeaseWait.maximumSeconds)},
-            "lease_ttl?": "seconds", "attempts?": {"type": "integer", "minimum": 1}, "backoff?": \(delay),
-            "concurrency?": {"type": "integer", "minimum": 1}},
+            "count?": {"type": ["integer", "null"], "minimum": 0, "maximum": \(QueueCommand.maximumJobs)},
+            "outcomes?": {"type": ["array", "null"], "maxItems": \(QueueCommand.maximumJobs), "items": "AttemptOutcome"},
+            "wait?": {"type": ["number", "null"], "minimum": 0, "maximum": \(LeaseWait.maximumSeconds)},
+            "lease_ttl?": "seconds|null", "attempts?": {"type": ["integer", "null"], "minimum": 1},
+            "backoff?": \(delay), "concurrency?": {"type": ["integer", "null"], "minimum": 1}},
             "description": "`wait` excludes `outcomes`. With a `count` of 0 it only waits, and writes nothing."},
          "JobReply": {"fields": {"conversation": "string", "id": "string", "framework": "boolean"}},
          "ClaimedJob": {"fields": {"id": "string", "attempt": "count", "deaths": "count", "retries": "count",
@@ -94,5 +94,5 @@ extension QueryParameter {
         "state", #"{"type": "string", "enum": \#(SchemaText.list(JobState.allCases.map(\.rawValue)))}"#,
         "The state of the jobs.", isRequired: true)
     static let jobData = QueryParameter("data", "boolean", "Include each job's `data` and `reply`.")
-    static let jobPrefix = QueryParameter("prefix", "JobID", "Only jobs whose IDs have this prefix.", isRequired: true)
+    static let jobPrefix = QueryParameter("prefix", "Key", "Only jobs whose IDs have this prefix.", isRequired: true)
 }
