@@ -16,7 +16,7 @@ pytestmark = [
 
 
 def test_no_ready_node_has_other_data(plan, old, programs, old_cluster):
-    cluster = old_cluster()
+    cluster = old_cluster("--segment-size=9MiB")
     first, second, third = cluster.nodes
     acknowledged = set()
 
