@@ -16,7 +16,7 @@ public struct JSONParser {
         public var description: String { "\(reason) at byte \(offset)" }
     }
 
-    /// What a document may have that strict JSON lacks.
+    /// The deviations from strict JSON that a document may have.
     public enum Tolerance: Equatable, Sendable {
         case nothing
         /// An escaped lone surrogate, which is read as U+FFFD.

@@ -50,7 +50,6 @@ public struct ClusterHealth {
         let all =
             [(name: node.status.nodeID, address: address, report: own, hasAnswered: true)]
             + zip(node.status.peers, zip(answers, answered)).map { peer, answer in
-                // An answer that is no report comes from a member of an older release.
                 (peer.name, peer.address, answer.1, answer.0 != nil)
             }
         // A new leader calls nobody silent yet, but counts only on those that it has heard.

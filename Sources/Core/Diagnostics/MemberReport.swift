@@ -76,7 +76,7 @@ public struct MemberReport {
         ]
     }
 
-    /// - Returns: nil if it is no report, as from a member of a release before 0.3.
+    /// - Returns: nil if it is no report.
     init?(reading text: [UInt8]) {
         // discarded: then the member answers, and nothing more is known of it
         guard let document = (try? JSONParser.parse(text))?.object, document["node_id"]?.string != nil else {
@@ -129,7 +129,7 @@ public struct MemberReport {
     /// The seconds since this member has heard another one; nil if it has not since its start.
     func silence(of name: String) -> Double? { document["heard"]?.object?[name]?.double }
 
-    /// This member's view of its link to another one; nil for a release before 0.7.
+    /// This member's view of its link to another one.
     func link(to name: String) -> JSONObject? { document["links"]?.object?[name]?.object }
 
     /// True if this member has had no leader for longer than an election explains.

@@ -102,7 +102,7 @@ public struct PeerStatus: Sendable {
     public var lagBytes: UInt64?
     /// About their size in any case; `nil` if it is not known.
     public var backlogBytes: UInt64?
-    /// `nil` unless it responds to pings, which came with release 0.7.
+    /// `nil` unless it responds to pings.
     public var roundTripMicroseconds: UInt32?
     /// True if the link has limited transfers for some seconds.
     public var isSaturated: Bool = false

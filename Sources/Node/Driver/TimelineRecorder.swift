@@ -87,7 +87,7 @@ final class TimelineRecorder {
         add(Timeline.Mark(stopping: notice.nodeID, process: notice.startedAt, at: WallClock.milliseconds))
     }
 
-    /// Tells the other members that this node stops cleanly. A release before 0.11 responds with 404.
+    /// Tells the other members that this node stops cleanly.
     func announceStop(then completion: @escaping () -> Void) {
         let peers = driver.replica.status(now: driver.now).peers
         guard !peers.isEmpty else { return completion() }

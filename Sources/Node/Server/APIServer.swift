@@ -22,10 +22,10 @@ final class APIServer {
     private let loop: EventLoop
     let workers: Workers
     let replica: any ReplicaAccess
-    private let options: Options
+    let options: Options
     private let connections: ConnectionLimit
     private let times: StreamTimes
-    private let authenticator: Authenticator
+    let authenticator: Authenticator
     let openCalls: OpenCalls
     /// Looks for expired tokens while a port is served.
     private var expiryTimer: Timer?
@@ -310,12 +310,7 @@ final class APIServer {
     }
 
     private func submit(_ call: APICall, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
-        if case .write(.token(.create), _) = call.question { try checkClusterPort() }
-        let isEnforced: Bool = options.security.requiresTokens
-        if case .write(.token(.open), _) = call.question, isEnforced || authenticator.tokens.areMissing {
-            let remedy: String = isEnforced ? "unset --require-tokens" : "create a token"
-            throw APIError(.conflict, "tokens_required", "this node would still require tokens: first \(remedy)")
-        }
+        try checkTokenChange(call.question)
         if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
         if let wait = call.jobWait { return jobWaits.begin(call, wait, for: caller, handle) }
         if let followUp = call.followUp { return replica.submit(call, then: followUp, by: caller, handle) }
@@ -329,18 +324,6 @@ final class APIServer {
             let scheme = options.security.clientCertificate == nil ? "" : "https://"
             return scheme + options.reachableAddress(of: port.address)
         }
-    }
-
-    /// Refuses tokens that would protect nothing.
-    /// - Throws: 409 if others can reach the cluster port and pose as nodes there.
-    private func checkClusterPort() throws(APIError) {
-        guard let cluster = options.cluster, !cluster.listenAddress.isLoopback, !options.security.isInsecure,
-            options.security.clusterAuthority == nil
-        else { return }
-        throw APIError(
-            .conflict, "cluster_port_open",
-            "anyone who can reach the cluster port could impersonate a node without a token: first start all nodes with --cluster-ca"
-        )
     }
 
     private func perform(

@@ -7,7 +7,7 @@ import Transport
 /// The claims that wait for a job. They write nothing until this node's state has one for them.
 ///
 /// A new job wakes one of them, the one that has waited longest. A timer finds delayed jobs, and jobs that a woken
-/// worker has not taken.
+/// worker has not taken. Every node sees the same job, so one whose workers have lost the race for it yields a moment.
 final class JobWaits {
     private final class Waiting {
         let call: APICall
@@ -24,13 +24,15 @@ final class JobWaits {
             self.wait = wait
             self.caller = caller
             self.handle = handle
-            deadline = now + min(wait.milliseconds, LeaseWait.longestMilliseconds) * 1_000_000
+            deadline = now + min(wait.milliseconds ?? 0, LeaseWait.longestMilliseconds) * 1_000_000
         }
 
         func respond(_ answer: Answer) { handle.respond(call.respond(answer)) }
     }
 
     private static let tickMilliseconds: UInt64 = 100
+    /// About the time in which another node's worker takes a job.
+    private static let yieldMilliseconds: UInt64 = 10
 
     private let loop: EventLoop
     private let replica: any ReplicaAccess
@@ -39,6 +41,10 @@ final class JobWaits {
     private var waiting: [[UInt8]: [Waiting]] = [:]
     /// The last entry whose new jobs have been announced.
     private var announced: UInt64 = 0
+    /// The queues whose last claim at this node found no job, while other workers waited here.
+    private var contested: Set<[UInt8]> = []
+    /// In nanoseconds of the loop.
+    private var nextTick: UInt64 = 0
     /// Runs while claims wait.
     private var timer: Timer?
 
@@ -51,6 +57,7 @@ final class JobWaits {
     /// Begins with a linearizable read, so that a worker does not wait at a node that is cut off.
     func begin(_ call: APICall, _ wait: JobWait, for caller: Caller, _ handle: ResponseHandle) {
         let request = Waiting(call, wait, caller, handle, now: loop.nowNanoseconds)
+        guard wait.milliseconds != nil else { return claim(request) }
         replica.submit(
             .read(.queue(.hasWork(wait.queue, wait.claim, key: wait.key)), .linearizable), by: caller,
             for: .completion { [weak self] answer in self?.take(answer, request) })
@@ -71,8 +78,7 @@ final class JobWaits {
         }
         if waiting.isEmpty {
             announced = replica.lastApplied
-            timer = timer ?? Timer(on: loop) { [unowned self] in tick() }
-            timer?.start(afterMilliseconds: Self.tickMilliseconds, repeatingMilliseconds: Self.tickMilliseconds)
+            startTimer(afterMilliseconds: Self.tickMilliseconds)
         }
         waiting[request.wait.queue.name, default: []].append(request)
     }
@@ -83,12 +89,22 @@ final class JobWaits {
         let arrivals = replica.sharedState.read { $0.queues(withArrivalsAfter: announced) } ?? []
         announced = replica.lastApplied
         for (name, count) in Dictionary(arrivals.map { ($0, 1) }, uniquingKeysWith: +) {
-            wake(atMost: count, in: name, now: 0)
+            if !contested.contains(name) {
+                wake(atMost: count, in: name, now: 0)
+            } else if loop.nowNanoseconds + Self.yieldMilliseconds * 1_000_000 < nextTick {
+                startTimer(afterMilliseconds: Self.yieldMilliseconds)
+            }
         }
     }
 
     /// Closes the timer. No request may follow.
     func close() { timer.take()?.close() }
+
+    private func startTimer(afterMilliseconds delay: UInt64) {
+        timer = timer ?? Timer(on: loop) { [unowned self] in tick() }
+        timer?.start(afterMilliseconds: delay)
+        nextTick = loop.nowNanoseconds + delay * 1_000_000
+    }
 
     private func tick() {
         for name in Array(waiting.keys) {
@@ -99,7 +115,8 @@ final class JobWaits {
                 return true
             }
         }
-        if waiting.isEmpty { timer?.stop() }
+        contested = contested.filter { waiting[$0] != nil }
+        if !waiting.isEmpty { startTimer(afterMilliseconds: Self.tickMilliseconds) }
     }
 
     /// - Parameter now: Unix time in milliseconds; 0 for that of the last entry.
@@ -130,7 +147,18 @@ final class JobWaits {
     private func wake(_ request: Waiting) {
         openCalls.close(request.registration.take())
         guard request.wait.claim.count > 0 else { return request.respond(.queue(.hasWork(true))) }
-        replica.submit(request.call.question, by: request.caller, for: .response(request.handle, request.call.respond))
+        claim(request)
+    }
+
+    private func claim(_ request: Waiting) {
+        let name = request.wait.queue.name
+        let complete = { [weak self] (answer: Answer) in
+            if let self, case .queue(.claimed(let jobs, _, _)) = answer {
+                if jobs.isEmpty, waiting[name] != nil { contested.insert(name) } else { contested.remove(name) }
+            }
+            request.respond(answer)
+        }
+        replica.submit(request.call.question, by: request.caller, for: .completion(complete))
     }
 
     /// A retry whose first attempt has taken jobs meanwhile still gets them.

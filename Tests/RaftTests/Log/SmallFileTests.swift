@@ -171,7 +171,7 @@ struct SmallFileTests {
 
     @Test("Golden: FORMAT")
     func goldenFormat() throws {
-        let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster)
+        let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster, diskFormat: .v2)
         #expect(
             text(format.encode())
                 == #"{"format_version":2,"node_id":"n1","instance_id":"0123456789abcdeffedcba9876543210","#
@@ -212,10 +212,10 @@ struct SmallFileTests {
 
     @Test("A newer FORMAT is refused by its version, whatever else it holds; any damage is corruption")
     func formatRefusals() {
-        #expect(throws: FormatFile.Failure.newer(version: 10)) {
-            try FormatFile.decode(Array(#"{"format_version":10,"shape":"new"}"#.utf8))
+        #expect(throws: FormatFile.Failure.newer(version: 11)) {
+            try FormatFile.decode(Array(#"{"format_version":11,"shape":"new"}"#.utf8))
         }
-        #expect(FormatFile.Failure.newer(version: 10).description.contains("newer raftd"))
+        #expect(FormatFile.Failure.newer(version: 11).description.contains("newer raftd"))
         let bytes = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster).encode()
         for place in 0..<bytes.count * 8 {
             var damaged = bytes

@@ -231,11 +231,14 @@ struct ArchiverTests {
 extension Simulation {
     fileprivate var packs: Set<Chunk.ID> { observedPacks.current }
 
-    fileprivate func tryAppend(_ name: String, size: Int, at place: Int) throws -> Answer {
+    private static func append(_ name: String, size: Int) -> ClientRequest.Body {
         let step = SessionEntry(
             inputHeap: nil, outputHeap: [0x68], outputFS: nil, code: Array(repeating: 0x61, count: size))
-        return try ask(
-            .write(.session(SessionCommand(Array(name.utf8), .append(step, expecting: .anything)))), at: place)
+        return .write(.session(SessionCommand(Array(name.utf8), .append(step, expecting: .anything))))
+    }
+
+    fileprivate func tryAppend(_ name: String, size: Int, at place: Int) throws -> Answer {
+        try ask(Self.append(name, size: size), at: place)
     }
 
     fileprivate func append(_ name: String, size: Int = 2000, at place: Int = 0) throws {
@@ -247,7 +250,9 @@ extension Simulation {
     @discardableResult
     fileprivate func archive(_ names: String...) throws -> Chunk.ID {
         let before = packs
-        for name in names { try append(name) }
+        // In one turn, so that no scan falls between them.
+        let writes = names.map { submit(Self.append($0, size: 2000), to: 0) }
+        try wait { writes.allSatisfy { answers[$0] != nil } }
         try wait { hasConverged && leader?.replica?.stateMachine.archivableBytes == 0 }
         try #require(packs.count == before.count + 1)
         return try #require(packs.subtracting(before).first)

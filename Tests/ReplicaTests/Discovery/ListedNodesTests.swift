@@ -71,6 +71,7 @@ import Tiers
         settings.hasSeveralClusters = true
         let simulation = try Simulation.formed(settings)
         try simulation.put("key", "old", at: 0)
+        try simulation.wait { simulation.hasConverged }
         simulation.restore(try simulation.replica(0).stateMachine, at: 0)
         simulation.run(forMilliseconds: 3_000)
         switch obstacle {

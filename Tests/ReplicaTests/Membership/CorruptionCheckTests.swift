@@ -19,8 +19,10 @@ import Tiers
     }
 
     /// A cluster that has compared its states once, and found them equal.
-    private func compared(nodes: Int = 3) throws -> Simulation {
-        let simulation = try Simulation.formed(Self.settings(nodes: nodes))
+    private func compared(nodes: Int = 3, hasSlowDisks: Bool = false) throws -> Simulation {
+        var settings = Self.settings(nodes: nodes)
+        if hasSlowDisks { settings.diskMicroseconds = 2000...3000 }
+        let simulation = try Simulation.formed(settings)
         try simulation.put("key", "right", at: 0)
         try simulation.awaitComparison()
         return simulation
@@ -105,7 +107,7 @@ import Tiers
     }
 
     @Test(.slow) func whatAWrongLeaderAppliedIsNoAnswer() throws {
-        let simulation = try compared()
+        let simulation = try compared(hasSlowDisks: true)
         let (wrong, followers) = try simulation.roles()
         try simulation.corrupt(wrong)
         // Some are under way when the verdict comes.

@@ -159,14 +159,4 @@ import Tiers
         #expect(simulation.leader == nil, "\(simulation.troubles)")
         #expect(simulation.violation == nil)
     }
-
-    @Test func aMixedClusterIsUpgradedFirst() throws {
-        // Nobody has announced a release.
-        let simulation = try Simulation.formed()
-        let (leader, followers) = try simulation.roles()
-        let node = simulation.nodes[followers[0]]
-        simulation.crash(node.place)
-        let refusal = try simulation.refusal(of: .replace(nodeID: node.nodeID, instance: .none), at: leader)
-        #expect(refusal.code == .conflict && refusal.message.contains("finish the upgrade first"), "\(refusal)")
-    }
 }

@@ -111,6 +111,7 @@ import Tiers
     @Test func startupClosesADirectoryToBinariesThatSkipEntries() throws {
         let simulation = try Simulation.formed()
         let node = simulation.nodes[0]
+        simulation.run(forMilliseconds: 1000)
         simulation.kill(0)
         var file = try FormatFile.decode(try #require(try ReplacedFile.contents(of: FormatFile.path, in: node.disk)))
         file.diskFormat = .v2

@@ -18,11 +18,11 @@ import Tiers
             simulation.run(forMilliseconds: 100)
         }
         let replica = try #require(simulation.nodes[0].replica)
-        #expect(replica.writes.queue.count == replica.writes.waiting.count)
+        #expect(replica.writes.gated.count == replica.writes.waiting.count)
         #expect(replica.reads.queue.count == replica.reads.waiting.count)
         simulation.run(forMilliseconds: 2000)
         #expect(asked.allSatisfy { simulation.answers[$0]?.isUnavailable == true })
-        #expect(replica.writes.queue.isEmpty && replica.reads.queue.isEmpty)
+        #expect(replica.writes.gated.isEmpty && replica.writes.queue.isEmpty && replica.reads.queue.isEmpty)
     }
 
     /// The index that was confirmed never comes.

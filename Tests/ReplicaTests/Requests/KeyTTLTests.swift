@@ -8,7 +8,7 @@ import Tiers
 
 /// The TTL of a key while leaders change.
 @Suite struct KeyTTLTests {
-    private static let key = Array("code".utf8)
+    private static let key = Array("expiring code".utf8)
 
     private func put(seconds: UInt64, in simulation: Simulation) throws -> LeaseClaim {
         let put = Operation.put(key: Self.key, value: [], condition: .none)

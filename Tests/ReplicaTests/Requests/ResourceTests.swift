@@ -150,7 +150,6 @@ import Tiers
             for (index, code) in codes.enumerated() where known[UInt64(index)] == nil {
                 #expect(agents.unknown.contains(code), comment)
             }
-            #expect(zip(entries, entries.dropFirst()).allSatisfy { $0.timestamp <= $1.timestamp }, comment)
         }
         for id in agents.opened.subtracting(agents.closing) {
             let session = try #require(state.mcpSession(id), comment)

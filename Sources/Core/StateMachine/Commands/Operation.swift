@@ -118,15 +118,6 @@ extension Operation {
         }
     }
 
-    /// True if it is a command of a session log, under a lease or not.
-    public var changesSessionLog: Bool {
-        switch self {
-        case .session: true
-        case .underLease(_, _, let operation): operation.changesSessionLog
-        default: false
-        }
-    }
-
     /// The same operation, which is rejected if it grows a session log beyond `limit` bytes.
     public func limitingSessionSize(to limit: UInt64) -> Operation {
         switch self {

@@ -16,9 +16,9 @@ public struct JobProgress: Sendable, Equatable {
     var isAlone: Bool = false
     /// True if it was cancelled while it ran, and its handler may not have ended yet.
     public internal(set) var isCancelled: Bool = false
-    /// When a running job was due, or a failed one was set aside: Unix time in microseconds.
+    /// The time at which a running job was due, or a failed one set aside: Unix time in microseconds.
     var time: UInt64 = 0
-    /// When a running job was claimed, in the same unit.
+    /// The time at which a running job was claimed, in the same unit.
     var started: UInt64 = 0
     /// The last error.
     public internal(set) var reason: String = ""
@@ -46,7 +46,7 @@ public struct JobProgress: Sendable, Equatable {
         reason = object["reason"]?.string ?? ""
     }
 
-    /// What remains when the job no longer runs.
+    /// The part that remains when the job no longer runs.
     var ended: JobProgress {
         var progress = JobProgress()
         progress.failures = failures
@@ -86,7 +86,7 @@ struct JobEntry {
     let id: [UInt8]
     let key: [UInt8]
     let revision: UInt64
-    /// When a waiting job is due: Unix time in microseconds. 0 in other states.
+    /// The time at which a waiting job is due: Unix time in microseconds. 0 in other states.
     let due: UInt64
     let progress: JobProgress
 

@@ -9,6 +9,8 @@ public struct QueueLayout: Sendable, Equatable {
     public static let maximumWorkerCount = 128
 
     static let slash = UInt8(ascii: "/")
+    private static let jobs = Array("jobs/".utf8), failed = Array("failed/".utf8), running = Array("live/running/".utf8)
+    private static let ready = Array("live/ready/".utf8), delayed = Array("live/delayed/".utf8)
     /// The digits of a due time in a key.
     private static let timeDigits = 16
     static let latestTime: UInt64 = 9_999_999_999_999_999
@@ -24,10 +26,15 @@ public struct QueueLayout: Sendable, Equatable {
 
     /// The queue that a key or a lease belongs to.
     public init?(of key: [UInt8]) {
-        guard KeyOrder.key(key, startsWith: Self.prefix),
-            let end = key[Self.prefix.count...].firstIndex(of: Self.slash), end > Self.prefix.count
-        else { return nil }
-        self.init(Array(key[Self.prefix.count..<end]))
+        guard let name = Self.name(in: key) else { return nil }
+        self.init(Array(name))
+    }
+
+    fileprivate static func name(in key: [UInt8]) -> ArraySlice<UInt8>? {
+        guard KeyOrder.key(key, startsWith: prefix), let end = key[prefix.count...].firstIndex(of: slash) else {
+            return nil
+        }
+        return end > prefix.count ? key[prefix.count..<end] : nil
     }
 
     /// True for text of 1 to `limit` bytes that can be one segment of a key.
@@ -37,13 +44,13 @@ public struct QueueLayout: Sendable, Equatable {
 
     // MARK: Keys
 
-    public func record(_ id: [UInt8] = []) -> [UInt8] { path("jobs/", id) }
-    func running(_ id: [UInt8] = []) -> [UInt8] { path("live/running/", id) }
-    func failed(_ id: [UInt8] = []) -> [UInt8] { path("failed/", id) }
+    public func record(_ id: [UInt8] = []) -> [UInt8] { path(Self.jobs, id) }
+    func running(_ id: [UInt8] = []) -> [UInt8] { path(Self.running, id) }
+    func failed(_ id: [UInt8] = []) -> [UInt8] { path(Self.failed, id) }
 
     /// - Parameter position: see ``position(time:id:)``; empty for the prefix of all such keys.
     func waiting(isDelayed: Bool, _ position: [UInt8] = []) -> [UInt8] {
-        path(isDelayed ? "live/delayed/" : "live/ready/", position)
+        path(isDelayed ? Self.delayed : Self.ready, position)
     }
 
     /// `TIME/ID`, by which waiting jobs are ordered.
@@ -53,39 +60,43 @@ public struct QueueLayout: Sendable, Equatable {
         return Array(repeating: UInt8(ascii: "0"), count: timeDigits - digits.count) + digits + [slash] + id
     }
 
-    /// The parts of a waiting job's key; `nil` for any other key of this queue. Without a valid time, the job is due.
+    /// The parts of a waiting job's key; `nil` for any other key. Without a valid time, the job is due.
+    /// - Parameter rootCount: the length of its queue's ``root``.
+    static func waitingJob(at key: [UInt8], rootCount: Int) -> (id: ArraySlice<UInt8>, time: UInt64)? {
+        let rest = key[rootCount...]
+        let folder = rest.starts(with: ready) ? ready : delayed
+        guard rest.starts(with: folder) else { return nil }
+        let position = rest.dropFirst(folder.count)
+        let digits = position.prefix(timeDigits).lazy.map { UInt64($0 &- UInt8(ascii: "0")) }
+        guard position.dropFirst(timeDigits).first == slash, digits.allSatisfy({ $0 < 10 }) else {
+            return (position, 0)
+        }
+        return (position.dropFirst(timeDigits + 1), digits.reduce(0) { $0 * 10 + $1 })
+    }
+
     func waitingJob(at key: [UInt8]) -> (id: [UInt8], time: UInt64)? {
-        let rest = key[root.count...]
-        guard let folder = ["live/ready/", "live/delayed/"].first(where: { rest.starts(with: $0.utf8) }) else {
-            return nil
-        }
-        let position = rest.dropFirst(folder.utf8.count)
-        let digits = position.prefix(Self.timeDigits).map { UInt64($0 &- UInt8(ascii: "0")) }
-        guard position.dropFirst(Self.timeDigits).first == Self.slash, digits.allSatisfy({ $0 < 10 }) else {
-            return (Array(position), 0)
-        }
-        return (Array(position.dropFirst(Self.timeDigits + 1)), digits.reduce(0) { $0 * 10 + $1 })
+        Self.waitingJob(at: key, rootCount: root.count).map { (Array($0.id), $0.time) }
     }
 
     // MARK: Leases
 
     /// The prefix of the leases of running jobs. Each has the job's ID as its value, and its worker as its owner.
-    var leases: [UInt8] { path("held/", []) }
+    var leases: [UInt8] { root + "held/".utf8 }
     /// The prefix of the lease of the one job that runs alone.
-    var aloneLeases: [UInt8] { path("held/alone/", []) }
+    var aloneLeases: [UInt8] { root + "held/alone/".utf8 }
     /// The prefix of the leases that keep cancelled jobs listed until their handlers have ended.
-    var cancelledLeases: [UInt8] { path("held/cancelled/", []) }
+    var cancelledLeases: [UInt8] { root + "held/cancelled/".utf8 }
 
     /// The prefix of a worker's other leases, or of those whose jobs have had so many deaths.
     func leases(of worker: [UInt8], deaths: UInt64? = nil) -> [UInt8] {
-        path("held/worker/", worker + [Self.slash] + (deaths.map { Array("\($0)/".utf8) } ?? []))
+        path(Array("held/worker/".utf8), worker + [Self.slash] + (deaths.map { Array("\($0)/".utf8) } ?? []))
     }
 
-    private func path(_ folder: String, _ rest: [UInt8]) -> [UInt8] {
+    private func path(_ folder: [UInt8], _ rest: [UInt8]) -> [UInt8] {
         var key: [UInt8] = []
-        key.reserveCapacity(root.count + folder.utf8.count + rest.count)
+        key.reserveCapacity(root.count + folder.count + rest.count)
         key += root
-        key += folder.utf8
+        key += folder
         key += rest
         return key
     }
@@ -103,9 +114,9 @@ struct WaitingJobIndex: Sendable {
     static func mayIndex(_ key: [UInt8]) -> Bool { key.first == UInt8(ascii: "q") }
 
     mutating func insert(_ key: [UInt8], revision: UInt64?) {
-        guard let (queue, entry) = Self.entry(for: key) else { return }
+        guard let (name, entry) = Self.entry(for: key) else { return }
         keys.put(entry, key)
-        if let revision { arrivals.note(queue.name, at: revision) }
+        if let revision { arrivals.note(Array(name), at: revision) }
     }
 
     mutating func remove(_ key: [UInt8]) {
@@ -124,9 +135,17 @@ struct WaitingJobIndex: Sendable {
         return found
     }
 
-    private static func entry(for key: [UInt8]) -> (QueueLayout, [UInt8])? {
-        guard let queue = QueueLayout(of: key), let job = queue.waitingJob(at: key) else { return nil }
-        return (queue, queue.root + job.id + [0] + key[queue.root.count...])
+    private static func entry(for key: [UInt8]) -> (queue: ArraySlice<UInt8>, entry: [UInt8])? {
+        guard let name = QueueLayout.name(in: key), case let rootCount = name.endIndex + 1,
+            let job = QueueLayout.waitingJob(at: key, rootCount: rootCount)
+        else { return nil }
+        var entry: [UInt8] = []
+        entry.reserveCapacity(key.count + job.id.count + 1)
+        entry += key[..<rootCount]
+        entry += job.id
+        entry.append(0)
+        entry += key[rootCount...]
+        return (name, entry)
     }
 }
 

@@ -21,7 +21,7 @@ public enum QueueOutcome: Sendable, Equatable {
 
 /// The result of a claim. It names the jobs only, since the retry tables keep it: their data is read afterwards.
 public struct ClaimOutcome: Sendable, Equatable {
-    /// What an ``AttemptOutcome`` has done to its job.
+    /// The effect of an ``AttemptOutcome`` on its job.
     public enum Effect: UInt8, Sendable, CaseIterable {
         case done = 1
         case waiting, failed

@@ -9,7 +9,7 @@ public enum QueueQuery: Sendable {
     case jobs(
         QueueLayout, JobState, prefix: [UInt8], startAfter: [UInt8]?, limit: Int, maxDataBytes: Int?, now: UInt64)
     case job(QueueLayout, id: [UInt8], now: UInt64)
-    /// Whether a claim with this idempotency key would change the queue or return jobs.
+    /// Asks whether a claim with this idempotency key would change the queue or return jobs.
     case hasWork(QueueLayout, JobClaim, key: IdempotencyKey?)
     /// The jobs of an applied claim that it still holds.
     case claimed(QueueLayout, ClaimOutcome)
@@ -47,7 +47,7 @@ public struct StoredJob: Sendable {
     /// That of the key which gives it its state.
     public let revision: UInt64
     public let progress: JobProgress
-    /// When it is due, started or was set aside: Unix time in milliseconds.
+    /// The time at which it is due, started or was set aside: Unix time in milliseconds.
     public let time: UInt64
     /// True if it must run alone.
     public let isAlone: Bool

@@ -117,7 +117,7 @@ struct QueueView {
     /// A claim takes no more jobs once their records have so many bytes.
     private static let maximumClaimedBytes = 4 << 20
 
-    /// What a claim of `count` jobs does to the waiting keys at `now`, in microseconds.
+    /// The changes that a claim of `count` jobs makes to the waiting keys at `now`, in microseconds.
     func steps(of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]>, at now: UInt64) -> [Step] {
         let alone = leases.first(prefix: queue.aloneLeases)
         guard count > 0, alone?.value.owner != claim.worker else { return [] }

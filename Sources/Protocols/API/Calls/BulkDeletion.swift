@@ -25,6 +25,8 @@ public final class BulkDeletion {
         switch answer {
         case .outcome(.deletedAll(let revision, let count, _)) where count > 0:
             .administered("delete \(amount(count)) by prefix at revision \(revision)", by: caller)
+        case .outcome(.queue(.cancelled(let count, _))) where count > 0:
+            .administered("cancel \(amount(count)) by prefix", by: caller)
         case .outcome(.etcd(let result)) where result.response?.deletedCount ?? 0 > 0:
             .administered(
                 "delete \(amount(result.response?.deletedCount ?? 0)) by range at etcd revision \(result.revision)",
@@ -43,6 +45,7 @@ extension Operation {
         switch self {
         case .deleteAll: "key"
         case .deleteSessions: "session log"
+        case .queue(let command): if case .cancelAll = command.action { "job" } else { nil }
         case .etcd(.operation(.put)): nil
         case .etcd(.operation(let request)): request.contains { $0.deleteRange?.keys.isSingle == false } ? "key" : nil
         case .underLease(_, _, let operation): operation.bulkNoun

@@ -84,10 +84,10 @@ enum Queues {
             guard outcomes.isEmpty || wait ?? 0 == 0 else {
                 throw ArgumentFailure("wait", "cannot be combined with `outcomes`: report them first, and then wait")
             }
-            return (try JobClaim(arguments), outcomes, outcomes.isEmpty ? wait : nil)
+            return (try JobClaim(arguments), outcomes, wait)
         }
         var call = try write(.claim(claim, outcomes: outcomes), request)
-        if let wait, case .write(_, let key) = call.question {
+        if outcomes.isEmpty, case .write(_, let key) = call.question {
             call.jobWait = JobWait(queue: try request.queue(), claim: claim, key: key, milliseconds: wait)
         }
         return call
@@ -139,13 +139,14 @@ enum Queues {
     }
 }
 
-/// The time that a claim waits for a job before it is written.
+/// A claim without outcomes, which may wait for a job before it is written.
 public struct JobWait: Sendable {
     public let queue: QueueLayout
     /// With a count of 0, nothing is written.
     public let claim: JobClaim
     public let key: IdempotencyKey?
-    public let milliseconds: UInt64
+    /// `nil` if it is written at once.
+    public let milliseconds: UInt64?
 }
 
 extension APIRequest {

@@ -130,3 +130,14 @@ struct RepeatedCommands {
         return nil
     }
 }
+
+extension Operation {
+    /// True if it is a command of a session log, under a lease or not.
+    fileprivate var changesSessionLog: Bool {
+        switch self {
+        case .session: true
+        case .underLease(_, _, let operation): operation.changesSessionLog
+        default: false
+        }
+    }
+}

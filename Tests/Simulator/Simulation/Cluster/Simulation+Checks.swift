@@ -97,9 +97,11 @@ extension Simulation {
 
     /// Checks that a node's state is the model's.
     func compareState(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
-        // The keys of etcd's clients have a model of their own.
+        // The keys of etcd's clients, of jobs and with a TTL have checks of their own.
         var count = EtcdHistory.keys.count { replica.stateMachine.get($0) != nil }
-        count += replica.stateMachine.list(prefix: EtcdHistory.lockName, limit: .max, maxBytes: .max).entries.count
+        for prefix in [EtcdHistory.lockName, QueueLayout.prefix, ExpiringKeyLoad.prefix] {
+            count += replica.stateMachine.list(prefix: prefix, limit: .max, maxBytes: .max).entries.count
+        }
         for key in model.keys {
             let expected = model.value(of: key)
             if expected != nil { count += 1 }

@@ -133,7 +133,9 @@ public struct RecoveredState: Hashable {
             throw DirectoryStart.Refusal(
                 message: "not all of \(found.disk.chunkPaths) are whole and durable", corruption: nil)
         }
-        format = found.format.encode()
+        var raised = found.format
+        raised.diskFormat = max(raised.diskFormat, .oldestWritable)
+        format = raised.encode()
         term = start.hardState.currentTerm
         votedFor = start.hardState.votedFor?.instance
         snapshot = RecoveredState.snapshot(on: found.disk)

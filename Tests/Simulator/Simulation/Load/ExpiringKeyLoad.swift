@@ -8,6 +8,7 @@ import StateMachine
 /// The checks, by a clock that runs right: no key expires before its TTL, whatever the leaders have logged of it, and
 /// all expire in the end.
 final class ExpiringKeyLoad {
+    static let prefix = Array("expiring ".utf8)
     /// Clocks that run fast by a tenth are covered by the half second that a leader adds to such times.
     private static let times: ClosedRange<UInt64> = 2000...4000
 
@@ -37,7 +38,7 @@ final class ExpiringKeyLoad {
 
     private func put() {
         count += 1
-        let key = Array("expiring \(count)".utf8)
+        let key = Self.prefix + "\(count)".utf8
         let milliseconds = UInt64.random(in: Self.times, using: &random)
         let end = simulation.now.advanced(byMilliseconds: milliseconds)
         let put = Operation.put(key: key, value: [], condition: .none)
