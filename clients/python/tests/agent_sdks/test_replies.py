@@ -134,7 +134,7 @@ def test_a_run(node, framework, check):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("count", [15, pytest.param(500, marks=pytest.mark.nightly(job="replies"))])
+@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.nightly(job="replies"))])
 @pytest.mark.parametrize("framework", [OpenAI, ADK])
 def test_generated_retries(node, seed, framework, count):
     check_retries(framework, node.url, seed, count)

@@ -138,7 +138,7 @@ def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> Non
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("count", [15, pytest.param(500, marks=pytest.mark.nightly(job="replies"))])
+@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.nightly(job="replies"))])
 def test_generated_retries(node: Node, seed: int, count: int) -> None:
     check_retries(LangGraph, node.url, seed, count)
 

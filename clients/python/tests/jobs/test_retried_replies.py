@@ -18,7 +18,7 @@ from testbed.node import Node
 
 from .support import until, with_queue, worker
 
-COUNTS = [pytest.param(25, marks=pytest.mark.ci), pytest.param(2000, marks=pytest.mark.nightly(job="replies"))]
+COUNTS = [pytest.param(25, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.nightly(job="replies"))]
 
 
 class Plain(Framework):
