@@ -69,5 +69,6 @@ def test_new_workers_finish_the_jobs_of_old_ones(plan, programs, old_cluster, sp
     assert new.wait(HANG_SECONDS) == 0, new.output
     added = re.findall(r"(?m)^added (\S+)", producer.output + late.output)
     assert keys("done/") == {name: name for name in added}
-    eventually("the old workers' keys to expire", lambda: not keys("queues/"))
+    # Only another old worker would delete the slots of the killed one.
+    eventually("the old workers' keys to expire", lambda: all("/live/slots/" in key for key in keys("queues/")))
     agreement(cluster, cluster.nodes)
