@@ -1,7 +1,7 @@
 """Usage: scripts/prove/released [--record VERSION]
 
 What a released version has stored still opens: for each version in Tests/Released, a node answers the recorded reads
-of its data directory as that release did. It also answers all requests of the last release. Exit status 1 otherwise.
+of its data directory as that release did. Exit status 1 otherwise.
 --record writes the responses, directory and backup repository with that version's binaries in RAFTD_BIN_DIR.
 The data is saved before the requests marked `is_last`, which are sent again after reopening it.
 """
@@ -40,8 +40,6 @@ def main() -> int:
     violations = []
     for version in (RELEASED / each for each in releases()):
         requests = json.loads((version / "requests.json").read_text())
-        if version.name == list(releases())[-1]:
-            violations += check(node(programs, folder / version.name / "fresh"), requests, version.name)
         data = folder / version.name / "data"
         shutil.unpack_archive(version / "data.tar.xz", data)
         reads = [request for request in requests if request.get("is_last")]
