@@ -173,7 +173,7 @@ test("errors keep their names when a minifier renames the classes", async () => 
   const source = readFileSync(new URL("../src/errors.js", import.meta.url), "utf8");
   const renamed = source.replace(/^export class (\w+)/gm, ";export const $1 = class a");
   const errors = await import(`data:text/javascript,${encodeURIComponent(renamed)}`);
-  for (const [name, Class] of Object.entries(errors)) assert.equal(new Class("").name, name);
+  for (const [name, Class] of Object.entries(errors)) assert.equal(new Class("1").name, name);
   assert.equal(new (class Custom extends errors.Conflict {})("").name, "Custom");
 });
 
