@@ -98,6 +98,9 @@ def conditions(operation, world):
 
 
 def is_told(operation, status, text):
+    # For an operator's request, a job at another revision is like one that is gone.
+    if operation.path.startswith("/v1/queues") and text in ('{"retried":false}', '{"cancelled":0,"more":false}'):
+        return True
     is_upload = operation.document["operationId"] == "putHeap"
     return status in (400, 409, 412) and (TOLD.search(text) or is_upload and status == 400)
 

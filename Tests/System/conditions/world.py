@@ -60,6 +60,7 @@ class World:
         known = {
             "to": f"{self.name}-copy",
             "parts": [self.name, self.name],
+            "jobs": [{"id": self.name, "data": 1}],
             "renew": [{"name": self.name, "token": self.token}],
             "token": self.token,
             "ttl": 3600,

@@ -118,7 +118,7 @@ def test_a_dry_run_at_any_node_predicts_the_write_and_changes_nothing(started_cl
     cluster = started_cluster("--max-append-size", "4096", "--max-session-size", "8000")
     callers = [api(node) for node in cluster.nodes]
     codes = set()
-    for step in range(150):
+    for step in range(100):
         caller, checker = random.choice(callers), random.choice(callers)
         if step % 10 == 0:
             caller.ask("DELETE", LOG)

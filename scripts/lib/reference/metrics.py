@@ -23,7 +23,7 @@ SECTIONS = {
 }
 """A metric belongs to the first section whose pattern matches the start of its name."""
 
-START = re.compile(r'\.add\( ?"((?:raftd|process)_\w+)", ')
+START = re.compile(r'\badd\( ?"((?:raftd|process)_\w+)", ')
 TYPE_AND_HELP = re.compile(r'(?:"(counter|gauge)", )?"([^"\\]*)",')
 
 

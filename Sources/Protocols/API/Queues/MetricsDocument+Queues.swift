@@ -20,7 +20,7 @@ extension MetricsDocument {
             nanoseconds: zip(names, queues).map { ($0, Self.nanoseconds($1.longestRun)) })
         add(
             "raftd_queues_truncated", "gauge",
-            "1 if there are more queues than the \(Self.maximumQueues) that have metrics.", next == nil ? 0 : 1)
+            "1 if some queues have no metrics, since only the first 100 do.", next == nil ? 0 : 1)
     }
 
     private static func nanoseconds(_ milliseconds: UInt64?) -> UInt64 { (milliseconds ?? 0) * 1_000_000 }
