@@ -4,8 +4,8 @@ Runs empty jobs through workers in Python and JavaScript, on three raftd nodes. 
 concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, BullMQ and arq. `delay` is the time from
 the call that adds a job to the start of its handler in an idle worker, whose median must not exceed the baseline's.
 `cost` is the CPU time of a job, which may grow by half in a large backlog, with 50 workers, and with a concurrency of
-1,000. `idle` counts the writes of idle workers, which must be 0. Exit status 1 if a goal is missed. All parts take
-about four minutes. docs/benchmarks/README.md has the method.
+1,000; so may the log entries of single jobs with 50 workers. `idle` counts the writes of idle workers, which must be 0.
+Exit status 1 if a goal is missed. All parts take about four minutes. docs/benchmarks/README.md has the method.
 """
 
 import argparse
@@ -64,7 +64,7 @@ def main() -> int:
     if "cost" in options.parts:
         goals["cost"] = scale.cost(binaries["raftd"], drain, trickle, options.backlog, options.rounds, record)
     if "idle" in options.parts:
-        goals["idle"] = scale.idle(binaries["raftd"], options.idle, record)
+        goals["idle"] = scale.idle(Programs.find(), options.idle, record)
     if options.record:
         environment = records.environment(binaries | {"node": Path("node")})
         details = {"packages": pins("queue-peers") + pins("arq"), "baseline": options.baseline and options.baseline[0]}

@@ -45,6 +45,8 @@ async function trickle() {
 setTimeout(() => assert.fail(`only ${count} jobs have started`), 1000 * LIMIT_SECONDS).unref();
 const stops = Array.from({ length: load.workers }, () => new AbortController());
 const workers = stops.map(({ signal }) => open().work(handle, { concurrency: load.concurrency, signal }));
+// The workers connect meanwhile.
+await sleep(10 * load.workers);
 if (!load.backlog) await trickle();
 await text(process.stdin);
 for (const stop of stops) stop.abort();

@@ -140,6 +140,8 @@ async def main(load: Any) -> None:
         for added in range(0, 0 if load.system == "raftd" else load.backlog, 50):
             await asyncio.gather(*(add() for _ in range(min(50, load.backlog - added))))
         workers = [group.create_task(work()) for _ in range(load.workers)]
+        # The workers connect meanwhile.
+        await asyncio.sleep(0.01 * load.workers)
         await (meter.finished.wait() if load.backlog else meter.trickle(add))
         await asyncio.to_thread(sys.stdin.read)
         for worker in workers:

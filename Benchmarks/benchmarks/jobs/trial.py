@@ -12,6 +12,7 @@ from typing import Any
 from uuid import uuid4
 
 from testbed import children
+from testbed.cluster import Cluster
 from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK
 from testbed.programs import REPOSITORY
@@ -53,10 +54,7 @@ class Contender:
         """With the checkout's client, which is given the leader first."""
         leader = nodes.cluster.wait_leader()
         urls = [node.url for node in sorted(nodes.cluster.nodes, key=lambda node: node is not leader)]
-        if language == "Python":
-            return cls(["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, SCRIPT], urls, nodes)
-        client = (checkout / "clients/javascript/src/index.js").as_uri()
-        return cls(["node", SCRIPT.with_suffix(".js"), client], urls, nodes)
+        return cls(worker_command(language, checkout), urls, nodes)
 
     def measure(self, load: Load) -> dict[str, Any]:
         with self.working(load) as figures:
@@ -86,11 +84,19 @@ class Contender:
             raise NodeFailure(f"the contender ended with status {process.returncode}: {load}")
 
     def _counters(self) -> dict[str, float]:
-        return {"nodes_us": 1e6 * self.nodes.cpu_seconds(), "entries": commit_index(self.nodes)} if self.nodes else {}
+        if not self.nodes:
+            return {}
+        return {"nodes_us": 1e6 * self.nodes.cpu_seconds(), "entries": commit_index(self.nodes.cluster)}
 
 
-def commit_index(nodes: RaftdSystem) -> int:
-    return max(node.get("/raft/status").json()["commit_index"] for node in nodes.cluster.nodes)
+def worker_command(language: str, checkout: Path = REPOSITORY) -> list[str | Path]:
+    if language == "Python":
+        return ["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, SCRIPT]
+    return ["node", SCRIPT.with_suffix(".js"), (checkout / "clients/javascript/src/index.js").as_uri()]
+
+
+def commit_index(cluster: Cluster) -> int:
+    return max(node.get("/raft/status").json()["commit_index"] for node in cluster.nodes)
 
 
 def fill(nodes: RaftdSystem, queue: str, count: int) -> None:
