@@ -34,7 +34,8 @@ def test_every_tool_is_in_a_tier():
 
 def test_every_test_file_is_in_a_tier():
     settings = tomllib.loads((REPOSITORY / "pyproject.toml").read_text())["tool"]["pytest"]["ini_options"]
-    assert outside(files("**/test_*.py"), settings["testpaths"]) == []
+    # test_refund_example.py runs the example's own test, as a user would.
+    assert outside(files("**/test_*.py"), settings["testpaths"]) == [REPOSITORY / "examples/test_refund.py"]
     assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}
     manifest = (REPOSITORY / "Package.swift").read_text()
     targets = [f"Tests/{name}" for name in re.findall(r'\.tests\(\s*"(\w+)"', manifest)]
