@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 import Raft
 import Testing
 
@@ -118,8 +119,8 @@ extension StoredJob {
             #expect(machine.report(job, .error) == (failure < 10 ? .waiting : .failed))
             guard let waiting = machine.job("a"), waiting.state == .delayed else { break }
             let backoff: UInt64 = 1000 << (failure - 1)
-            #expect((backoff...backoff * 5 / 4).contains(waiting.time - machine.time))
-            machine.time = waiting.time - 1
+            #expect((backoff...backoff * 5 / 4).contains(waiting.time / 1000 - machine.time))
+            machine.time = waiting.time / 1000 - 1
             #expect(machine.claim(1).taken.isEmpty)
             machine.time += 1
         }
@@ -129,7 +130,8 @@ extension StoredJob {
         let job = try #require(machine.claim(1).taken.first)
         #expect(job.progress.failures == 0 && job.progress.retries == 1)
         #expect(
-            machine.report(job, .error, delay: 77_000) == .waiting && machine.job("a")?.time == machine.time + 77_000)
+            machine.report(job, .error, delay: 77_000) == .waiting
+                && machine.job("a")?.time == (machine.time + 77_000) * 1000)
     }
 
     @Test mutating func theClaimThatReportsAnErrorLeavesTheJobToOthers() {
@@ -221,6 +223,7 @@ extension StoredJob {
     @Test(arguments: 1...30 as ClosedRange<UInt64>)
     mutating func onlyFatalJobsAreSetAsideAndEachKillsAtMostFiveWorkers(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
+        if seed.isMultiple(of: 2) { machine.apply(.etcd(.beginCounting)) }
         machine.settings.attempts = [1, 3, 4, 10, 1000].randomElement(using: &random)!
         machine.settings.concurrency = [1, 4, 16].randomElement(using: &random)!
         let ids = (0..<30).map { ($0 < 1 + seed % 3 ? "fatal \($0)" : "job \($0)") }.shuffled(using: &random)

@@ -232,8 +232,9 @@ extension Simulation {
     fileprivate var packs: Set<Chunk.ID> { observedPacks.current }
 
     private static func append(_ name: String, size: Int) -> ClientRequest.Body {
+        // Equal entries of one millisecond would share a block.
         let step = SessionEntry(
-            inputHeap: nil, outputHeap: [0x68], outputFS: nil, code: Array(repeating: 0x61, count: size))
+            inputHeap: nil, outputHeap: Array(name.utf8), outputFS: nil, code: Array(repeating: 0x61, count: size))
         return .write(.session(SessionCommand(Array(name.utf8), .append(step, expecting: .anything))))
     }
 

@@ -82,7 +82,9 @@ import Tiers
     }
 
     @Test(.slow) func theLogRestsOnceNoKeyHasATTL() throws {
-        let simulation = try Simulation.formed()
+        var settings = SimulationSettings()
+        settings.replica.comparisonIntervalMilliseconds = 3_600_000
+        let simulation = try Simulation.formed(settings)
         _ = try put(seconds: 1, in: simulation)
         simulation.run(forMilliseconds: 4000)
         let last = try simulation.replica(0).raft.log.lastIndex

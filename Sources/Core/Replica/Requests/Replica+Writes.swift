@@ -89,6 +89,7 @@ struct PendingWrites {
     mutating func forgetAnswered() {
         while let number = queue.first, waiting[number] == nil { queue.removeFirst() }
         while let number = largeQueue.first, waiting[number] == nil { largeQueue.removeFirst() }
+        gated.removeFirst(gated.prefix { waiting[$0] == nil }.count)
     }
 }
 

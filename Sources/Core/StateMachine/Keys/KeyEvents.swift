@@ -19,7 +19,8 @@ extension ChangeHistory {
             case .delete, .expire:
                 writer.append(event.kind == .expire ? ItemKind.expire : ItemKind.delete)
                 writer.appendLengthPrefixed(event.key)
-            case .put where store.get(event.key)?.revision == event.position.revision:
+            case .put(let value)
+            where store.get(event.key) == Versioned(value: value, revision: event.position.revision):
                 writer.append(ItemKind.putOfPresentValue)
                 writer.appendLengthPrefixed(event.key)
             case .put(let value):

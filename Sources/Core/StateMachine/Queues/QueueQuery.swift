@@ -47,7 +47,7 @@ public struct StoredJob: Sendable {
     /// That of the key which gives it its state.
     public let revision: UInt64
     public let progress: JobProgress
-    /// The time at which it is due, started or was set aside: Unix time in milliseconds.
+    /// The time at which it is due, started or was set aside: Unix time in microseconds.
     public let time: UInt64
     /// True if it must run alone.
     public let isAlone: Bool
@@ -148,7 +148,7 @@ extension QueueView {
             time = job.due
         }
         return StoredJob(
-            id: job.id, state: state, revision: job.revision, progress: job.progress, time: time / 1000,
+            id: job.id, state: state, revision: job.revision, progress: job.progress, time: time,
             isAlone: job.progress.lease.utf8.starts(with: queue.aloneLeases),
             record: withRecord && !job.progress.isCancelled ? record(job.id)?.value : nil)
     }

@@ -78,7 +78,7 @@ extension OpenAPISchemas {
             "failed": [{"fields": {"id": "string", "reason": "string", "reply?": "JobReply"}}], "due?": "boolean"}},
          "Job": {"fields": {"id": "string",
             "state": {"type": "string", "enum": \(SchemaText.list(JobState.allCases.map(\.rawValue)))},
-            "revision": "count", "failures": "count", "deaths": "count", "retries": "count", "time": "count",
+            "revision": "count", "failures": "count", "deaths": "count", "retries": "count", "time": "number",
             "age": "number", "worker?": "string", "reason?": "string", "cancelled?": "boolean", "data?": "any",
             "reply?": "JobReply"},
             "description": "`time` is when it is due, started or was set aside, in Unix milliseconds. `age` is the \

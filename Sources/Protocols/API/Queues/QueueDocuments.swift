@@ -110,8 +110,8 @@ extension JSONWriter {
         pair("failures", progress.failures)
         pair("deaths", progress.deaths)
         pair("retries", progress.retries)
-        pair("time", job.time)
-        let age = (Double(now) - Double(job.time)) / 1000
+        pair("time", JSONValue.number(Double(job.time) / 1000))
+        let age = (Double(now) - Double(job.time / 1000)) / 1000
         pair("age", JSONValue.number(job.state == .delayed ? age : max(age, 0)))
         if job.state == .running { pair("worker", progress.worker) }
         if !progress.reason.isEmpty || job.state == .failed { pair("reason", progress.reason) }
