@@ -5,7 +5,7 @@ concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, 
 the call that adds a job to the start of its handler in an idle worker, whose median must not exceed the baseline's.
 `cost` is the CPU time of a job, which may grow by half in a large backlog, with 50 workers, and with a concurrency of
 1,000; so may the log entries of single jobs with 50 workers. `idle` counts the writes of idle workers, which must be 0.
-Exit status 1 if a goal is missed. All parts take about four minutes. docs/benchmarks/README.md has the method.
+Exit status 1 if a goal is missed. All parts take about seven minutes. docs/benchmarks/README.md has the method.
 """
 
 import argparse
@@ -48,8 +48,8 @@ def main() -> int:
     options = parse()
     require_debian("nodejs")
     binaries = {"raftd": Programs.find().raftd}
-    warm_up = options.jobs // 5 or 1
-    drain = Load(options.jobs, warm_up, backlog=options.jobs + warm_up)
+    # Node.js needs about a thousand requests to compile the client.
+    drain = Load(options.jobs, options.jobs, backlog=2 * options.jobs)
     trickle = Load(options.samples, options.samples // 5 or 1)
     record: dict[str, Any] = {}
     goals = {}
