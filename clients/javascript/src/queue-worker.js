@@ -17,7 +17,7 @@ import { jsonBody } from "./wire.js";
  *   queue: import("./queue.js").Queue, closing: AbortController }} Context
  */
 
-/** While the cluster stores one claim, the jobs of the other run. */
+/** An outcome need not wait for the claim in flight. */
 const CLAIMS_IN_FLIGHT = 2;
 const MAX_BATCH = 250;
 const POLL_SECONDS = 0.02;
@@ -84,15 +84,14 @@ export class Worker {
   #dispatch() {
     this.#isScheduled = false;
     const { concurrency } = this.#context;
-    const batch = Math.min(Math.ceil(concurrency / CLAIMS_IN_FLIGHT), MAX_BATCH);
     // After a stall, the server has put back jobs that this worker may yet complete. A claim would start them again.
     const isStalled = this.#renewals.lapse.left > 0 &&
       (this.#outcomes.length + this.#claims.size > 0 || [...this.#active].some(({ lease }) => !lease.isHeld));
     let free = this.#stopping.signal.aborted || isStalled ? 0 : concurrency - this.#active.size;
     for (const { count } of this.#claims) free -= count;
     while (this.#claims.size < CLAIMS_IN_FLIGHT && (this.#outcomes.length > 0 || (this.#isDue && free > 0))) {
-      const outcomes = this.#outcomes.splice(0, batch);
-      const count = Math.max(0, Math.min(batch, free - this.#outcomes.length));
+      const outcomes = this.#outcomes.splice(0, MAX_BATCH);
+      const count = Math.max(0, Math.min(MAX_BATCH, free - this.#outcomes.length));
       free -= count;
       this.#isDue &&= count === 0;
       this.#claim(count, outcomes);

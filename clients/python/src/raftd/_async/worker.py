@@ -164,7 +164,7 @@ class Worker:
         return int(self.terms["concurrency"] - len(self._running) - sum(each.slots for each in self._claims.values()))
 
     async def _serve(self, lane: int) -> None:
-        """Two lanes claim half of the slots each, so that handlers run meanwhile. Lane 0 also waits for jobs."""
+        """There are two lanes, so that an outcome need not wait for the claim in flight. Lane 0 also waits for jobs."""
 
         def has_work() -> object:
             may_claim = self._free_slots() and (self._has_backlog or (lane == 0 and not self._claims))
@@ -179,7 +179,7 @@ class Worker:
                 await self._monitor.wait_for(has_work)
             if self._has_backlog or self._reports or (lane == 0 and not self._is_closed and await self._wait()):
                 with self._monitor:
-                    count = min(self._free_slots(), (self.terms["concurrency"] + 1) // 2, MAX_BATCH)
+                    count = min(self._free_slots(), MAX_BATCH)
                     if count or self._reports:
                         self._claims[lane] = Claim(count, self._reports[:MAX_BATCH], self._clock(), new_key())
                         del self._reports[:MAX_BATCH]
