@@ -49,8 +49,9 @@ def is_signal(error: BaseException) -> bool:
 
 def is_crash(error: SystemExit) -> bool:
     """Whether a handler's task may have ended the event loop. The traceback shows the task unless it was awaited."""
-    owners: list[Any] = [frame.f_locals.get("self") for frame, _ in walk_tb(error.__traceback__)]
-    return not is_signal(error) and all(e._context.get(IS_IN_HANDLER) for e in owners if isinstance(e, Handle))
+    owners = [frame.f_locals.get("self") for frame, _ in walk_tb(error.__traceback__)]
+    handles: list[Any] = [each for each in owners if isinstance(each, Handle)]  # `get_context` needs Python 3.12.
+    return not is_signal(error) and all(each._context.get(IS_IN_HANDLER) for each in handles)
 
 
 def _reset_signals_of_child() -> None:
