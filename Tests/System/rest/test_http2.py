@@ -25,7 +25,7 @@ def multiplex(cleanup):
 
 
 def wait_watches(node, count):
-    eventually(f"{count} watches", lambda: b"\nraftd_watches %d\n" % count in node.get("/metrics").body)
+    eventually(f"{count} watches", lambda: b"\nraftd_http_watches %d\n" % count in node.get("/metrics").body)
 
 
 @pytest.mark.smoke

@@ -204,7 +204,7 @@ async def test_a_decision_in_a_reply_from_start_is_carried_out(node):
 @in_loop
 async def test_a_stopped_run_writes_no_checkpoint(node):
     async def answer(_):
-        await client._transport.run(thread.reply._log._fence([]))
+        await client._transport.run(thread.reply._log._fence([], ends_writer=True))
         return {"messages": [AIMessage("Late")]}
 
     async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
