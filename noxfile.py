@@ -22,7 +22,7 @@ CLIENT = "clients/python/tests"
 TESTS = {path: path.read_text() for root in ("Tests", "Benchmarks", CLIENT) for path in Path(root).rglob("test_*.py")}
 FRAMEWORKS = [f"{CLIENT}/{name}" for name in ("agent_sdks", "copying", "drift", "frameworks", "langgraph_saver")]
 PARTS = {
-    "system": ["-n8", "Tests/Tools", "Benchmarks", "Tests/System", "--ignore=Tests/System/page"],
+    "system": ["-n8", "Benchmarks", "Tests/System", "--ignore=Tests/System/page"],
     "page": ["-n3", "Tests/System/page"],
     "client": ["-n4", CLIENT, *(f"--ignore={folder}" for folder in FRAMEWORKS)],
     "frameworks": ["-n4", *FRAMEWORKS],

@@ -6,7 +6,7 @@ import shutil
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from testbed.programs import REPOSITORY
+from testbed.history import RELEASED
 from testbed.support.backups import check, flip_bit, target
 from testbed.support.callers import api
 from testbed.support.commands import run
@@ -15,7 +15,6 @@ from testbed.support.nodes import start
 from testbed.support.waiting import eventually, wait_logged
 
 pytestmark = pytest.mark.extended
-RELEASED = REPOSITORY / "Tests" / "Released"
 
 
 def refusal_of(node, *flags):

@@ -1,4 +1,4 @@
-"""The tests of a release that must fail now, from Tests/Released/VERSION/client-tests.toml.
+"""The tests of a release that must fail now, from Tests/System/released/VERSION/client-tests.toml.
 
 Each table has `tests`, a list of `FILE::TEST`; a name without parameters stands for all of them. It applies to the
 current clients, or with `own_clients = true` to those of the release.

@@ -1,5 +1,5 @@
 """The client tests of the last release, against the current server: all with the release's own clients, and those of
-documented behaviour with the current ones. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
+documented behaviour with the current ones. The release's client-tests.toml lists the tests that must fail."""
 
 import shutil
 import warnings

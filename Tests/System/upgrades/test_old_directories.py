@@ -1,4 +1,4 @@
-"""All nodes start together on the directories of an older disk format, from Tests/Released/directories."""
+"""All nodes start together on the directories of an older disk format, from Tests/System/released/directories."""
 
 import fcntl
 import json

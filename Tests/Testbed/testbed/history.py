@@ -5,7 +5,7 @@ from pathlib import Path
 
 from .programs import REPOSITORY, Programs
 
-RELEASED = REPOSITORY / "Tests" / "Released"
+RELEASED = REPOSITORY / "Tests" / "System" / "released"
 DIRECTORIES = RELEASED / "directories"
 
 

@@ -12,8 +12,12 @@ NOXFILE = (REPOSITORY / "noxfile.py").read_text()
 COMMANDS = sorted(
     f"{kind}/{path.name}" for kind in ("prove", "measure") for path in (REPOSITORY / "scripts" / kind).iterdir()
 )
-OWNERS = {"tools": "Tests/Tools", "benchmarks": "Benchmarks", "System": "Tests/System"}
-"""The only folder that may import each package."""
+OWNERS = {
+    "tools": ["Tests/Testbed/tools", "Tests/System/tools"],
+    "benchmarks": ["Benchmarks"],
+    "System": ["Tests/System"],
+}
+"""The only folders that may import each package."""
 
 
 def files(*patterns):
@@ -66,7 +70,7 @@ def forbidden_imports(path):
                 continue
             case _:
                 continue
-        yield from (name for name in modules if outside([path], [OWNERS.get(name.partition(".")[0], "")]))
+        yield from (name for name in modules if outside([path], OWNERS.get(name.partition(".")[0], [""])))
 
 
 def test_shared_code_comes_only_from_the_testbed():

@@ -1,7 +1,7 @@
 """Usage: scripts/prove/released [--record VERSION]
 
-What a released version has stored still opens: for each version in Tests/Released, a node answers the recorded reads
-of its data directory as that release did. Exit status 1 otherwise.
+What a released version has stored still opens: for each version in Tests/System/released, a node answers the
+recorded reads of its data directory as that release did. Exit status 1 otherwise.
 --record writes the responses, directory and backup repository with that version's binaries in RAFTD_BIN_DIR.
 The data is saved before the requests marked `is_last`, which are sent again after reopening it.
 """

@@ -1,0 +1,1 @@
+"""The tools of scripts/prove, the testbed, and the layout of the tests."""
