@@ -31,8 +31,8 @@ def outside(paths, folders):
 
 def test_every_tool_is_in_a_tier():
     jobs = set(re.findall(r'"(prove/[\w-]+)', NOXFILE))
-    # etcd's own tests run `as-etcd`, and test_short_runs.py runs `released`.
-    others = {"prove/as-etcd", "prove/released"}
+    # test_short_runs.py runs `released`.
+    others = {"prove/released"}
     assert {command for command in COMMANDS if command.startswith("prove/")} == jobs | others
 
 
