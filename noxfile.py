@@ -31,22 +31,22 @@ PARTS = {
 MARKERS = {"full": "(ci or not extended) and not nightly", "extended": "extended and not nightly"}
 
 TOOL_JOBS = {
-    "mutants": ("prove/mutants", "prove/mutants --rotate 4", None),
-    "fuzz": ("prove/fuzz --all --seconds 600", "prove/fuzz --all --seconds 2", None),
+    "mutants": ("prove mutants", "prove mutants --rotate 4", None),
+    "fuzz": ("prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2", None),
     "sanitizers": ("check address thread", "check --short address thread", None),
-    "coverage": ("prove/sim-coverage", "prove/sim-coverage --runs 20", None),
-    "instructions": ("measure/instructions --build tests", None, OPTIMIZED),
-    "crash-points": ("prove/crash-points", "prove/crash-points --every 10", OPTIMIZED),
-    "seeds": ("prove/sim --runs 1000", "prove/sim --seed 31 --runs 100", OPTIMIZED),
-    "month": ("prove/month", "prove/month --minutes 0 --seed 1", OPTIMIZED),
-    "torture": ("prove/torture --minutes 30", None, OPTIMIZED),
-    "stalls": ("prove/stalls", None, OPTIMIZED),
-    "grow": ("prove/grow", None, OPTIMIZED),
-    "bounded": ("prove/bounded --gib 10", None, OPTIMIZED),
-    "network": ("measure/network", None, OPTIMIZED),
-    "stream-soak": ("measure/streams --parts soak --systems raftd", None, OPTIMIZED),
-    "large-purge": ("measure/purge", None, OPTIMIZED),
-    "search": ("measure/search", None, OPTIMIZED),
+    "coverage": ("prove sim-coverage", "prove sim-coverage --runs 20", None),
+    "instructions": ("measure instructions --build tests", None, OPTIMIZED),
+    "crash-points": ("prove crash-points", "prove crash-points --every 10", OPTIMIZED),
+    "seeds": ("prove sim --runs 1000", "prove sim --seed 31 --runs 100", OPTIMIZED),
+    "month": ("prove month", "prove month --minutes 0 --seed 1", OPTIMIZED),
+    "torture": ("prove torture --minutes 30", None, OPTIMIZED),
+    "stalls": ("prove stalls", None, OPTIMIZED),
+    "grow": ("prove grow", None, OPTIMIZED),
+    "bounded": ("prove bounded --gib 10", None, OPTIMIZED),
+    "network": ("measure network", None, OPTIMIZED),
+    "stream-soak": ("measure streams --parts soak --systems raftd", None, OPTIMIZED),
+    "large-purge": ("measure purge", None, OPTIMIZED),
+    "search": ("measure search", None, OPTIMIZED),
 }
 """The nightly jobs that are commands in scripts: the full form, the short form, and the build unless it has its own."""
 JOB_OPTIONS = {"partial-failures": ["-v", "-n10", "--dist=worksteal"]}
@@ -123,7 +123,7 @@ for tier in MARKERS:
     add(tier, "swift", partial(swift, OPTIMIZED, tier))
     for part in PARTS:
         add(tier, part, partial(suite, tier, part))
-add("extended", "mutants", partial(tool, "prove/mutants --rotate 2", None))
+add("extended", "mutants", partial(tool, "prove mutants --rotate 2", None))
 for job, (full, short, build) in TOOL_JOBS.items():
     add("nightly", job, partial(tool, full, build))
     if short:

@@ -1,1 +1,1 @@
-"""The code of the commands in scripts/measure."""
+"""The commands of scripts/measure."""

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/all [PART...]
+"""Usage: scripts/measure all [PART...]
 
 Measures the figures of docs/PERFORMANCE.md, replaces their records in docs/benchmarks, and redraws the chart. Needs
 root and a quiet machine, and takes about 40 minutes on two cores. RAFTD_BIN_DIR, if it is set, must have the result of
@@ -32,8 +32,8 @@ PARTS = {
     "network": ["network --parts overload message catch-up turn writers"],
     "sizing": ["conversations --memory", "search --chats 10000 --rounds 1", "watchers"],
 }
-"""Commands in scripts/measure. Those with --record write PART.json, and the output of the others becomes PART.txt."""
-SCRIPTS = REPOSITORY / "scripts" / "measure"
+"""Commands of scripts/measure. Those with --record write PART.json, and the output of the others becomes PART.txt."""
+SCRIPT = REPOSITORY / "scripts" / "measure"
 TIMEOUT = ["timeout", "--foreground", "--kill-after=1m", "30m"]
 
 
@@ -48,7 +48,7 @@ def main() -> int:
     raftd = Programs.find().raftd
     os.environ.update(RAFTD_BIN_DIR=str(raftd.parent), PYTHONUNBUFFERED="1")
     failed = [name for name in parts if not measure(name, raftd)]
-    if subprocess.run([SCRIPTS / "chart"]).returncode != 0:
+    if subprocess.run([SCRIPT, "chart"]).returncode != 0:
         failed.append("chart")
     if failed:
         print(f"Failed: {' '.join(failed)}")
@@ -73,9 +73,8 @@ def execute(command: str, lines: list[str]) -> int:
         print(line, end="", flush=True)
         lines.append(line)
 
-    show(f"\n$ scripts/measure/{command}\n")
-    script, *arguments = command.split()
-    with subprocess.Popen([*TIMEOUT, SCRIPTS / script, *arguments], stdout=subprocess.PIPE, text=True) as process:
+    show(f"\n$ scripts/measure {command}\n")
+    with subprocess.Popen([*TIMEOUT, SCRIPT, *command.split()], stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout
         for line in process.stdout:
             show(line)

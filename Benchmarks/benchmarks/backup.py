@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/backup [PART…] [--mb N] [--heaps N] [--keys-mb N] [--value-bytes N] [--s3 KIND] [--out FILE]
+"""Usage: scripts/measure backup [PART…] [--mb N] [--heaps N] [--keys-mb N] [--value-bytes N] [--s3 KIND] [--out FILE]
 
 Backups of one node to an S3 server on loopback. `heaps`: the time of the first backup beside `rclone copy` of the
 node's contents, and the bytes between rclone and the server in a second backup after 1 % of the heaps has changed.

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/chart
+"""Usage: scripts/measure chart
 
 Draws docs/images/performance.svg from the comparisons that are recorded in docs/benchmarks.
 """

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/chunk-sharing [--steps COUNT] [--seed SEED]
+"""Usage: scripts/measure chunk-sharing [--steps COUNT] [--seed SEED]
 
 How much successive snapshots of a growing state share when they are cut at each MiB, and by content. The state has 12
 MB of messages, and each step adds 100 kB. In the second half of the table each step also rewrites a plan that stands

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/contents [PART…] [--weed PROGRAM] [--mb N] [--seconds S] [--files N] [--runs N] [--out FILE]
+"""Usage: scripts/measure contents [PART…] [--weed PROGRAM] [--mb N] [--seconds S] [--files N] [--runs N] [--out FILE]
 
 The contents of heaps on this machine. `large`: one upload to three nodes beside three processes that write and sync,
 and beside SeaweedFS; one read beside openssl and nginx. `small`: heaps of 5 KB a second, beside keys. `neighbours`:

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/etcd-import [--mb N] [--value-bytes N] [--runs N]
+"""Usage: scripts/measure etcd-import [--mb N] [--value-bytes N] [--runs N]
 
 Fills an etcd and saves a snapshot. Times `raftctl restore` plus raftd's start against `etcdutl snapshot restore` plus
 etcd's start, each until a read succeeds, and compares a full range of both, field by field. Needs etcd, etcdctl and

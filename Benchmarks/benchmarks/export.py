@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/export [--mb N]
+"""Usage: scripts/measure export [--mb N]
 
 Writes conversations to three nodes through REST: half of the bytes in chats of 20 KB, half in transcripts of 2 MB.
 Times `raftctl export` against `raftctl backup FILE`, and `raftctl import` into an empty cluster against those writes.

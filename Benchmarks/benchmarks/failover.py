@@ -1,5 +1,5 @@
-"""Usage: scripts/measure/failover [--runs N] [--signal KILL|STOP] [--five]
-       scripts/measure/failover --partial [FAULT...] [--etcd FILE]
+"""Usage: scripts/measure failover [--runs N] [--signal KILL|STOP] [--five]
+       scripts/measure failover --partial [FAULT...] [--etcd FILE]
 
 Loses the leader of three nodes again and again, with default timings, and measures the time until a write through
 another node succeeds: one attempt every 10 ms at each. With STOP the old leader goes on afterwards and must not answer

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record]
+"""Usage: scripts/measure langgraph-chat [--threads N] [--long TURNS] [--record]
 
 A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
 alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/langgraph-files [--files N] [--rounds N]
+"""Usage: scripts/measure langgraph-files [--files N] [--rounds N]
 
 The `ls` of Deep Agents on files of 5 KB, on three raftd nodes and on one PostgreSQL server, which alternate. A cold
 `ls` is the first call of a new store object, and a warm one its second. Times are means: some calls include a full

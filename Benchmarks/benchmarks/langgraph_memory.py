@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/langgraph-memory [--memories N]... [--dimensions N]... [--queries N] [--rounds N]
+"""Usage: scripts/measure langgraph-memory [--memories N]... [--dimensions N]... [--queries N] [--rounds N]
 
 A query for the ten most similar memories: RaftdStore on three nodes, and PostgresStore on one server with pgvector's
 default index. They alternate at each query. The vectors are computed beforehand, by all-MiniLM-L6-v2; a random isometry

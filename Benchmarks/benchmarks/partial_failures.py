@@ -1,4 +1,4 @@
-"""The part --partial of scripts/measure/failover."""
+"""The part --partial of scripts/measure failover."""
 
 import shutil
 import subprocess

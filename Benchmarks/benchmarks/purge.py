@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/purge [--mb N] [--rate N] [--seconds S]
+"""Usage: scripts/measure purge [--mb N] [--rate N] [--seconds S]
 
 Fills three nodes with forked conversations, deletes one in a hundred, and purges while puts arrive at all nodes at a
 fixed rate. Prints the duration, and the latency of the puts from when they were due, before and during the purge. Exit

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/search [--chats N] [--rounds N] [--substring-only]
+"""Usage: scripts/measure search [--chats N] [--rounds N] [--substring-only]
 
 Times `raftctl search` through archived chats of 20 KB, on three nodes, by turns with `raftctl export`. Only the oldest
 chat matches. Exit status 1 if the median search takes longer than the median export, a search for three words takes

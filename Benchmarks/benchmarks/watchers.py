@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/watchers [--watchers N] [--seconds S]
+"""Usage: scripts/measure watchers [--watchers N] [--seconds S]
 
 Puts of one client at the leader of three nodes, one after the other: without watchers, with N that each watch another
 prefix, and with N that all watch the one that is written to. Tells the puts a second, the slowest hundredth of them,

@@ -11,7 +11,7 @@ pytestmark = pytest.mark.nightly(job="benchmarks")
 
 def recorded(command, folder):
     name, part, *arguments = command.split()
-    _, output = run(REPOSITORY / "scripts/measure" / name, part, *arguments, "--out=out.json", cwd=folder, seconds=600)
+    _, output = run(REPOSITORY / "scripts/measure", name, part, *arguments, "--out=out.json", cwd=folder, seconds=600)
     assert (folder / "out.json").exists(), output
     return json.loads((folder / "out.json").read_text())[part]
 

@@ -8,7 +8,7 @@ from benchmarks.comparisons import Comparison
 
 
 def test_the_published_chart_shows_the_recorded_data():
-    assert chart.IMAGE.read_text() == chart.draw(chart.all_recorded(), chart.conditions()), "run scripts/measure/chart"
+    assert chart.IMAGE.read_text() == chart.draw(chart.all_recorded(), chart.conditions()), "run scripts/measure chart"
 
 
 @pytest.mark.parametrize(

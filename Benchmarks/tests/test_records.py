@@ -16,14 +16,13 @@ from benchmarks.peers.rows import SMALL_HISTORY
 
 @pytest.fixture
 def folder(tmp_path, monkeypatch):
-    """Stands in for the repository, with the records in `docs` and scripts that print their name."""
-    for name, status in {"good": 0, "bad": 3, "chart": 0}.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\necho ran {name}\nexit {status}\n")
-        (tmp_path / name).chmod(0o755)
+    """Stands in for the repository, with the records in `docs` and a script that prints its argument."""
+    (tmp_path / "measure").write_text('#!/bin/sh\necho ran "$1"\n[ "$1" != bad ] || exit 3\n')
+    (tmp_path / "measure").chmod(0o755)
     (tmp_path / "docs").mkdir()
     monkeypatch.setattr(records, "REPOSITORY", tmp_path)
     monkeypatch.setattr(records, "FOLDER", tmp_path / "docs")
-    monkeypatch.setattr(all_parts, "SCRIPTS", tmp_path)
+    monkeypatch.setattr(all_parts, "SCRIPT", tmp_path / "measure")
     monkeypatch.setattr(all_parts, "PARTS", {"first": ["bad"], "second": ["good"]})
     monkeypatch.setattr(os, "environ", os.environ.copy())
     records.git("init", "--quiet")
@@ -59,7 +58,7 @@ def test_a_record_names_the_last_commit_of_the_sources(folder, programs, monkeyp
     assert json.loads(record.read_text().splitlines()[0])["commit"] == sources
 
 
-@pytest.mark.parametrize("name", ["good", "new.py"])
+@pytest.mark.parametrize("name", ["measure", "new.py"])
 def test_uncommitted_sources_are_refused(folder, programs, monkeypatch, name):
     (folder / name).write_text("changed")
     with pytest.raises(SystemExit, match=name):

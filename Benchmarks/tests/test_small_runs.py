@@ -19,8 +19,7 @@ def case(command, last_line, *packages):
     ],
 )
 def test_a_benchmark_runs_to_its_end(command, last_line, tmp_path):
-    name, *arguments = command.split()
-    status, output = run(REPOSITORY / "scripts/measure" / name, *arguments, cwd=tmp_path, seconds=1800)
+    status, output = run(REPOSITORY / "scripts/measure", *command.split(), cwd=tmp_path, seconds=1800)
     print(output)
     assert status == 0
     assert last_line in output.splitlines()[-1]
@@ -30,7 +29,7 @@ def test_a_benchmark_runs_to_its_end(command, last_line, tmp_path):
 @pytest.mark.debian("nodejs")
 def test_the_job_benchmark_runs_all_its_parts(tmp_path):
     sizes = ["--rounds=1", "--jobs=100", "--samples=5", "--backlog=2000", "--idle=1"]
-    _, output = run(REPOSITORY / "scripts/measure/jobs", *sizes, cwd=tmp_path, seconds=1800)
+    _, output = run(REPOSITORY / "scripts/measure", "jobs", *sizes, cwd=tmp_path, seconds=1800)
     assert ": 0 log entries" in output, output
     assert output.splitlines()[-1].startswith(("The goals are met", "MISSED"))
     assert "Traceback" not in output

@@ -38,9 +38,7 @@ enum Repository {
 
     /// The commands that people type.
     static func scripts() throws -> [RepositoryFile] {
-        try ["scripts", "scripts/measure", "scripts/prove"].flatMap { folder in
-            try names(in: folder).map { "\(folder)/\($0)" }.filter { !isDirectory($0) }.map(RepositoryFile.init(path:))
-        }
+        try names(in: "scripts").map { "scripts/\($0)" }.filter { !isDirectory($0) }.map(RepositoryFile.init(path:))
     }
 
     static func exists(_ path: String) -> Bool {

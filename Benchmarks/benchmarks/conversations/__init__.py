@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/conversations."""
+"""The parts of scripts/measure conversations."""

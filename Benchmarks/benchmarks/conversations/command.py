@@ -1,5 +1,5 @@
-"""Usage: scripts/measure/conversations [--rounds N] [--seconds S] [--record]
-       scripts/measure/conversations --memory [--conversations N] [--writes N]
+"""Usage: scripts/measure conversations [--rounds N] [--seconds S] [--record]
+       scripts/measure conversations --memory [--conversations N] [--writes N]
 
 Three raftd nodes against one PostgreSQL and one Redis with `appendfsync always`, through the session interface of the
 OpenAI Agents SDK: appending a turn and loading 200 items, by one worker and by 64. Workers are tasks of one process,

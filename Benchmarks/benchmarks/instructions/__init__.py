@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/instructions."""
+"""The parts of scripts/measure instructions."""

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/instructions [--requests N] [--build NAME] [--record] [--stages]
+"""Usage: scripts/measure instructions [--requests N] [--build NAME] [--record] [--stages]
 
 The instructions and heap allocations that a request takes outside the kernel, counted by callgrind on three nodes: on
 the leader, and the mean of the followers. Requests come from one REST client, over gRPC with 1,000 in flight, and from

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/jobs [--parts PART...] [--baseline REVISION FOLDER] [--rounds N] [--record]
+"""Usage: scripts/measure jobs [--parts PART...] [--baseline REVISION FOLDER] [--rounds N] [--record]
 
 Runs empty jobs through workers in Python and JavaScript, on three raftd nodes. `rate` is that of one worker with a
 concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, BullMQ and arq. `delay` is the time from

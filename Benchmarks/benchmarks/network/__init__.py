@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/network."""
+"""The parts of scripts/measure network."""

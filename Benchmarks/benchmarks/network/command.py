@@ -1,8 +1,8 @@
-"""Usage: scripts/measure/network [--parts PART...] [--rtt MS] [--mbit RATE] [--tls] [--nodes 3|5] [--short] [OPTION...]
+"""Usage: scripts/measure network [--parts PART...] [--rtt MS] [--mbit RATE] [--tls] [--nodes 3|5] [--short] [OPTION...]
 
 raftd and etcd with their default settings, by turns on the same slow links between network namespaces. Needs root.
 Prints a Markdown table, in which R is the round trip; docs/internals/system-tests.md has the parts. Without --etcd,
-the first run downloads etcd as scripts/measure/peers does. Exit status 1 if raftd misses a goal. With --loss, the only
+the first run downloads etcd as scripts/measure peers does. Exit status 1 if raftd misses a goal. With --loss, the only
 goal is that all work completes.
 """
 
@@ -55,7 +55,7 @@ PARTS = {
 def main() -> int:
     options = parse()
     if reason := obstacle():
-        raise SystemExit(f"scripts/measure/network: {reason}")
+        raise SystemExit(f"scripts/measure network: {reason}")
     require_debian("iproute2")
     if "turn" in options.parts:
         require("benchmarks")

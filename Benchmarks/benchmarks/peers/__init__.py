@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/peers."""
+"""The parts of scripts/measure peers."""

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record] [OPTION...]
+"""Usage: scripts/measure peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record] [OPTION...]
 
 Three nodes of raftd, of etcd and of NATS JetStream, by turns on this machine, under the same load. Prints a Markdown
 table of rates, latencies and CPU time per request; docs/benchmarks/README.md describes the rows and the method. The

@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/steady."""
+"""The parts of scripts/measure steady."""

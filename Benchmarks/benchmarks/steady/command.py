@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/steady [--systems SYSTEM...] [--rounds N] [--large] [--record] [OPTION...]
+"""Usage: scripts/measure steady [--systems SYSTEM...] [--rounds N] [--large] [--record] [OPTION...]
 
 The latency of 1 KiB puts at a fixed rate, on three nodes of raftd, of etcd and of NATS JetStream. Then raftd runs once
 without snapshots, and once with its data in /dev/shm. Latency counts from each request's scheduled time. A run
@@ -96,7 +96,7 @@ def parse() -> argparse.Namespace:
     )
     add("--keys", type=count, default=200_000, metavar="N", help="(default: 200,000)")
     add("--large", action="store_true", help=f"preloads {LARGE_FACTOR} times the keys")
-    add("--binaries", type=Path, metavar="FOLDER", help="that has the peers (default: as scripts/measure/peers)")
+    add("--binaries", type=Path, metavar="FOLDER", help="that has the peers (default: as scripts/measure peers)")
     records.add_option(parser, "steady")
     options = parser.parse_args()
     options.max_seconds = options.max_seconds or MAX_SECONDS * (LARGE_FACTOR if options.large else 1)

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/streams [--parts PART...] [--systems SYSTEM...] [OPTION...]
+"""Usage: scripts/measure streams [--parts PART...] [--systems SYSTEM...] [OPTION...]
 
 Streams replies of 50 tokens a second, with two readers each, through raftd, Redis Streams and NATS JetStream by turns,
 and prints Markdown tables. `ramp` adds replies until a system saturates. `delay` compares a token that is sent at once
@@ -154,7 +154,7 @@ def parse() -> argparse.Namespace:
     add("--max-p99", type=float, default=250, metavar="MS", help="beyond it a system is saturated (default: 250)")
     add("--seconds", type=float, default=5, metavar="S", help="of each step, and each row of delay (default: 5)")
     add("--soak-seconds", type=float, default=120, metavar="S", help="(default: 120)")
-    add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure/peers)")
+    add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure peers)")
     records.add_option(parser, "streams")
     options = parser.parse_args()
     if options.record and ("ramp" not in options.parts or not set(options.systems) > {"raftd"}):

@@ -5,7 +5,7 @@ import Glibc
 @main
 enum WithoutLibFuzzer {
     static func main() {
-        print("raftfuzz was built without libFuzzer: run scripts/prove/fuzz")
+        print("raftfuzz was built without libFuzzer: run scripts/prove fuzz")
         exit(64)
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 import Fuzzing
 import Testing
 
-/// Every input that fuzzing found worth keeping, shown to what it was found for. `scripts/prove/fuzz` looks for others.
+/// Every input that fuzzing found worth keeping, shown to what it was found for. `scripts/prove fuzz` looks for others.
 @Suite struct CorpusTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appending(path: "Corpus")

@@ -2,7 +2,7 @@
 ///
 /// One definition for two uses: the fuzzer looks for bytes that break it, the tests replay what the fuzzer found worth keeping.
 public struct FuzzTarget: Sendable {
-    /// The name on the command line of `scripts/prove/fuzz`; its inputs are in `Tests/Fuzz/Corpus/NAME`.
+    /// The name on the command line of `scripts/prove fuzz`; its inputs are in `Tests/Fuzz/Corpus/NAME`.
     public let name: String
     /// The longest input, in bytes. Longer ones would only cost time.
     public let longestInput: Int

@@ -6,12 +6,14 @@ import tomllib
 
 import pytest
 from testbed.programs import REPOSITORY
-from testbed.support.commands import output_of
+from testbed.support.commands import output_of, run
 
 NOXFILE = (REPOSITORY / "noxfile.py").read_text()
-COMMANDS = sorted(
-    f"{kind}/{path.name}" for kind in ("prove", "measure") for path in (REPOSITORY / "scripts" / kind).iterdir()
-)
+COMMANDS = [
+    f"{script} {name}"
+    for script in ("prove", "measure")
+    for name in re.findall(r"(?m)^#   (\S+)", (REPOSITORY / "scripts" / script).read_text())
+]
 OWNERS = {
     "tools": ["Tests/Testbed/tools", "Tests/System/tools"],
     "benchmarks": ["Benchmarks"],
@@ -30,10 +32,10 @@ def outside(paths, folders):
 
 
 def test_every_tool_is_in_a_tier():
-    jobs = set(re.findall(r'"(prove/[\w-]+)', NOXFILE))
+    jobs = set(re.findall(r'"(prove [\w-]+)', NOXFILE))
     # test_short_runs.py runs `released`.
-    others = {"prove/released"}
-    assert {command for command in COMMANDS if command.startswith("prove/")} == jobs | others
+    others = {"prove released"}
+    assert {command for command in COMMANDS if command.startswith("prove ")} == jobs | others
 
 
 def test_every_test_file_is_in_a_tier():
@@ -78,7 +80,19 @@ def test_shared_code_comes_only_from_the_testbed():
     assert files("*requirements*.txt", "Tests/Support/*.py") == []
 
 
+def test_every_command_is_listed():
+    sources = "".join(path.read_text() for path in files("Tests/Testbed/tools/*.py", "Benchmarks/*.py"))
+    assert sorted(re.findall(r"Usage: scripts/(\w+ [\w-]+)", sources)) == sorted(COMMANDS)
+
+
+@pytest.mark.parametrize(("arguments", "status"), [([], 0), (["--help"], 0), (["si"], 64), (["*"], 64), (["sim "], 64)])
+def test_a_missing_or_wrong_name_lists_the_commands(arguments, status):
+    outcome = run(REPOSITORY / "scripts/prove", *arguments)
+    assert outcome.status == status
+    assert "\n  torture " in outcome.output
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("command", COMMANDS)
 def test_commands_explain_themselves(command):
-    assert f"scripts/{command}" in output_of(REPOSITORY / "scripts" / command, "--help")
+    assert f"scripts/{command}" in output_of(*f"scripts/{command} --help".split(), cwd=REPOSITORY)

@@ -1,4 +1,4 @@
-"""How scripts/prove/month judges the time without a successful write."""
+"""How scripts/prove month judges the time without a successful write."""
 
 import pytest
 from testbed.periods import Period, gaps

@@ -23,8 +23,8 @@ extended = pytest.mark.extended
     ids=lambda command: command.split()[0],
 )
 def test_tool(command):
-    tool = children.start(f"scripts/prove/{command}".split(), cwd=REPOSITORY)
+    tool = children.start(f"scripts/prove {command}".split(), cwd=REPOSITORY)
     try:
-        assert tool.wait() == 0, f"scripts/prove/{command}"
+        assert tool.wait() == 0, f"scripts/prove {command}"
     finally:
         children.interrupt(tool)

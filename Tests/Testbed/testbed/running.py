@@ -17,7 +17,9 @@ class Arguments(argparse.ArgumentParser):
 
     def __init__(self, usage: str):
         synopsis, description, *_ = usage.split("\n\n")
-        super().__init__(prog=synopsis.split()[1], description=description)
+        words = synopsis.split()
+        command = words[1:3] if words[1] in ("scripts/prove", "scripts/measure") else words[1:2]
+        super().__init__(prog=" ".join(command), description=description)
 
     def error(self, message: str) -> NoReturn:
         self.print_usage(sys.stderr)

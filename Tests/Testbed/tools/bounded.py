@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/bounded [--gib N] [--keys K] [--rate R] [--short]
+"""Usage: scripts/prove bounded [--gib N] [--keys K] [--rate R] [--short]
 
 Writes N GiB of 1 KiB values over K keys to three nodes and prints, for each GiB, how large the log folders and the
 processes became. Then removes a node, has it join again empty under load, and prints the 99th percentile of the writes

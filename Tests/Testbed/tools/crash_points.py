@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/crash-points [--short | --every N] [--workload NAME [--state K]] [--list]
+"""Usage: scripts/prove crash-points [--short | --every N] [--workload NAME [--state K]] [--list]
 
 Stops scripted workloads at every crash point of the disk and has a node start there; then turns every bit of sealed
 files over. --short takes a fixed part of the states, --state the one that a failure named. Exit status 1 if a promise

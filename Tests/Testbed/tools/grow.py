@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/grow [--seconds S] [--seed S] [--untimed]
+"""Usage: scripts/prove grow [--seconds S] [--seed S] [--untimed]
 
 One node under load grows by --join to three and to five and shrinks by leave to three and to one, leaders included.
 Prints the longest time that any client went without an acknowledged write. Exit status 1 if that is more than two

@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/released [--record VERSION]
+"""Usage: scripts/prove released [--record VERSION]
 
 What a released version has stored still opens: for each version in Tests/System/released, a node answers the
 recorded reads of its data directory as that release did. Exit status 1 otherwise.

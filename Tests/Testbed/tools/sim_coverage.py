@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/sim-coverage [--runs N] [--list]
+"""Usage: scripts/prove sim-coverage [--runs N] [--list]
 
 Runs the simulator with all faults on seeds 1 to N, and reports the regions of code in Raft and Replica that no seed
 reaches. One seed in five has 5 to 7 nodes, and one in ten has machines that move. Exit status 1 if a seed fails.

@@ -1,1 +1,1 @@
-"""The parts of scripts/prove/fuzz."""
+"""The parts of scripts/prove fuzz."""

@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/fuzz [TARGET... | --all] [--seconds N] [--seed S] [--replay | --minimise | --input FILE |
+"""Usage: scripts/prove fuzz [TARGET... | --all] [--seconds N] [--seed S] [--replay | --minimise | --input FILE |
 --seeds | --list]
 
 Shows bytes that nobody thought of to what reads bytes from outside or from a disk, guided by the branches that they
@@ -34,7 +34,7 @@ def main() -> int:
         return fuzzer.write_seeds()
     chosen = list(fuzzer.targets) if options.all else options.targets
     if unknown := [name for name in chosen if name not in fuzzer.targets]:
-        print(f"scripts/prove/fuzz: there is no target {', '.join(unknown)}; see --list", file=sys.stderr)
+        print(f"scripts/prove fuzz: there is no target {', '.join(unknown)}; see --list", file=sys.stderr)
         return 64
     return max([act(fuzzer, name, options) for name in chosen])
 

@@ -93,7 +93,7 @@ class Fuzzer:
         kept = re.search(r"Test unit written to (\S+)|Running: (\S+)\n(?!.*Executed)", text)
         print(*reasons or [f"status {status}, see {log}"], sep="\n")
         if kept:
-            print(f"again: scripts/prove/fuzz {target} --input {kept.group(1) or kept.group(2)}", flush=True)
+            print(f"again: scripts/prove fuzz {target} --input {kept.group(1) or kept.group(2)}", flush=True)
         return 1
 
 

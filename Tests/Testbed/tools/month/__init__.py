@@ -1,1 +1,1 @@
-"""The parts of scripts/prove/month."""
+"""The parts of scripts/prove month."""

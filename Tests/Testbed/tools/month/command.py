@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/month [--minutes MINUTES] [--seed SEED]
+"""Usage: scripts/prove month [--minutes MINUTES] [--seed SEED]
 
 A month of unattended operation. Installs a cluster with the manual's commands, on two machines 2 ms apart and a third
 at 40 ms. The chat example and LangGraph workers use it while disks are wiped and filled, links are throttled and cut,

@@ -104,8 +104,8 @@ class Stalls(Catcher):
     needs_release = True
 
     def look(self, workshop: Workshop) -> Finding:
-        script = REPOSITORY / "scripts" / "prove" / "stalls"
-        command = ["env", f"RAFTD_BIN_DIR={workshop.release_programs}", script, *self.text.split()[1:]]
+        script = REPOSITORY / "scripts" / "prove"
+        command = ["env", f"RAFTD_BIN_DIR={workshop.release_programs}", script, *self.text.split()]
         evidence = failure(command, STALLS_SECONDS)
         return Finding(evidence is not None, evidence or "")
 

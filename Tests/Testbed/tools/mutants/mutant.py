@@ -53,7 +53,7 @@ def chosen(mutants: list[Mutant], names: list[str]) -> list[Mutant]:
     known = {mutant.name: mutant for mutant in mutants}
     unknown = [name for name in names if name not in known]
     if unknown:
-        raise SystemExit(f"scripts/prove/mutants: there is no {unknown[0]}; --list shows all")
+        raise SystemExit(f"scripts/prove mutants: there is no {unknown[0]}; --list shows all")
     return [known[name] for name in names]
 
 

@@ -48,7 +48,7 @@ class Trial:
         began = time.monotonic()
         error = self.build(mutants)
         if error is not None:
-            raise SystemExit(f"scripts/prove/mutants: commit {self.commit[:10]} does not build: {error}")
+            raise SystemExit(f"scripts/prove mutants: commit {self.commit[:10]} does not build: {error}")
         print(f"commit {self.commit[:10]} built in {time.monotonic() - began:.0f} s", flush=True)
         clean = self.state.clean.setdefault(self.code, [])
         catchers = {catcher.text: catcher for mutant in mutants for catcher in mutant.catchers}
@@ -57,7 +57,7 @@ class Trial:
                 continue
             finding = catcher.run(self.workshop)
             if finding.is_caught:
-                raise SystemExit(f"scripts/prove/mutants: {text} fails without a mutant: {finding.evidence}")
+                raise SystemExit(f"scripts/prove mutants: {text} fails without a mutant: {finding.evidence}")
             print(f"clean without a mutant: {text}, {finding.seconds} s", flush=True)
             clean.append(text)
             self.state.save(self.path)

@@ -1,1 +1,1 @@
-"""The parts of scripts/prove/sim."""
+"""The parts of scripts/prove sim."""

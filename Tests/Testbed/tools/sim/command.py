@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/sim [--seed N] [--runs K] [--minutes M] [--nodes N-M] [--state FILE] [--jobs J] [--skip LIST]
+"""Usage: scripts/prove sim [--seed N] [--runs K] [--minutes M] [--nodes N-M] [--state FILE] [--jobs J] [--skip LIST]
 [--minimise]
 
 Runs clusters of real replicas in one thread each, under a virtual clock, network and disks, with everything that can go
@@ -89,7 +89,7 @@ def next_batches(state: State, options: argparse.Namespace) -> list[tuple[int, i
 
 def report(simulator: Simulator, failure: Failure, options: argparse.Namespace) -> int:
     print(f"seed {failure.seed}: {failure.reason}")
-    reproduce = f"scripts/prove/sim --seed {failure.seed} --runs 1 --nodes {simulator.nodes}"
+    reproduce = f"scripts/prove sim --seed {failure.seed} --runs 1 --nodes {simulator.nodes}"
     print(f"reproduce: {reproduce}" + (f" --skip {options.skip}" if options.skip else ""), flush=True)
     if options.minimise:
         minimise(simulator, failure.seed, reproduce)

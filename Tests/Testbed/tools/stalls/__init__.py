@@ -1,1 +1,1 @@
-"""The generator of expensive legal requests behind scripts/prove/stalls."""
+"""The generator of expensive legal requests behind scripts/prove stalls."""

@@ -1,1 +1,1 @@
-"""The parts of scripts/prove/torture."""
+"""The parts of scripts/prove torture."""

@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/torture [--minutes M] [--seed S] [--founders N] [--only WORD…] [--links RTT,MBIT] [--state FILE]
+"""Usage: scripts/prove torture [--minutes M] [--seed S] [--founders N] [--only WORD…] [--links RTT,MBIT] [--state FILE]
 
 Five nodes, and two more that come and go, under everything at once: SIGKILL, SIGSTOP, SIGTERM, partitions of all kinds,
 delays, reset and refused connections, full disks, wiped disks, joins, leaves and transfers, while clients at all nodes
@@ -59,7 +59,7 @@ def open_state(path: Path, options: argparse.Namespace) -> State:
         for name in ("seed", "founders", "only"):
             if getattr(options, name) not in (None, getattr(state, name)):
                 raise SystemExit(
-                    f"scripts/prove/torture: {path} has another --{name}: leave it out, or name another --state"
+                    f"scripts/prove torture: {path} has another --{name}: leave it out, or name another --state"
                 )
         state.minutes = options.minutes
         return state
