@@ -211,7 +211,7 @@ extension Target {
 
 // MARK: Build-time tuning
 
-// Decisions 0006 and 0032 in docs/decisions have the reason for each unsafe flag and environment variable.
+// docs/internals/build.md has the reason for each unsafe flag and environment variable.
 
 /// An internal option of the compiler, which an untested release may reject.
 #if compiler(>=6.4)

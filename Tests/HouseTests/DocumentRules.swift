@@ -48,11 +48,11 @@ import Testing
             .replacing(" ", with: "-")
     }
 
-    @Test func theMapNamesEveryTargetAndDecision() throws {
+    @Test func theMapsNameEveryTargetAndInternalsPage() throws {
         let map = try RepositoryFile(path: "docs/ARCHITECTURE.md").text
         #expect(try LayeredTarget.all.get().map(\.name).filter { !map.contains("`\($0)`") } == [])
-        let index = try RepositoryFile(path: "docs/decisions/README.md").text
-        #expect(try Repository.names(in: "docs/decisions").filter { !index.contains("(\($0))") } == ["README.md"])
+        let index = try RepositoryFile(path: "docs/README.md").text
+        #expect(try Repository.names(in: "docs/internals").filter { !index.contains("(internals/\($0))") } == [])
     }
 
     /// Also those in code spans and diagrams.
@@ -72,16 +72,6 @@ import Testing
             let parts = step.split(whereSeparator: { "()`".contains($0) }).map(String.init)
             let file = try RepositoryFile(path: "Sources/" + parts[1].replacing("../Sources/", with: ""))
             #expect(file.text.contains("func \(parts[3])("), "\(file.path) has no function \(parts[3])")
-        }
-    }
-
-    @Test func decisionsAreNumberedWithoutGaps() throws {
-        let decisions = try Repository.files(under: "docs/decisions", extensions: ["md"])
-            .filter { !$0.path.hasSuffix("/README.md") }
-        for (index, decision) in decisions.enumerated() {
-            let number = "0000\(index + 1)".suffix(4)
-            #expect(decision.path.hasPrefix("docs/decisions/\(number)-"))
-            #expect(decision.lines.first?.hasPrefix("# \(number). ") == true, "\(decision.path)")
         }
     }
 

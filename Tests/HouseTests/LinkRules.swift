@@ -3,7 +3,7 @@ import Testing
 
 /// The libraries that the binaries link.
 struct LinkRules {
-    /// Full Foundation would cost 60 MB of a static program (`docs/decisions/0008-own-json-and-http.md`).
+    /// Full Foundation would cost 60 MB of a static program (`docs/internals/build.md#libraries`).
     /// FoundationEssentials, the part without ICU, comes with ArgumentParser.
     @Test func raftdDoesNotLinkFullFoundation() throws {
         let program = Repository.programs.appending(path: "raftd")

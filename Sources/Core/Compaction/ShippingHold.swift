@@ -2,7 +2,7 @@ public import Raft
 public import StateMachine
 
 /// The log and the chunks that every member keeps for continuous backup. It is advisory: a shipper detects what it
-/// has missed, so the limits here always win (decision 0054).
+/// has missed, so the limits here always win (docs/internals/backups.md#continuous-backup).
 public struct ShippingHold {
     /// The most unshipped log that is kept, in bytes.
     private static let maximumBytes: UInt64 = 1 << 30

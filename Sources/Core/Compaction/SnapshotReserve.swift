@@ -1,7 +1,8 @@
 public import Raft
 
-/// The free space that a new log segment must leave, since only a snapshot can shorten the log (decision 0062). It is
-/// checked on the disk's thread, just before the segment is made. Sizes are in bytes.
+/// The free space that a new log segment must leave, since only a snapshot can shorten the log
+/// (docs/internals/storage.md#space-for-the-next-snapshot). It is checked on the disk's thread, just before the segment
+/// is made. Sizes are in bytes.
 public struct SnapshotReserve: Sendable {
     /// The amounts of free space at which the segment is withheld. With less, no snapshot fits anyway.
     private let withheld: Range<UInt64>

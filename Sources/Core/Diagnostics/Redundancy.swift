@@ -1,4 +1,4 @@
-/// A leader's assessment of how many members its cluster can lose: docs/decisions/0042-fault-tolerance.md.
+/// A leader's assessment of how many members its cluster can lose: docs/internals/health.md#fault-tolerance.
 public struct Redundancy: Sendable, Equatable {
     /// The reason why the leader does not rely on a voter. Raw values appear in `/raft/report`.
     public enum Shortfall: String, Sendable {

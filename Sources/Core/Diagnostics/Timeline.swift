@@ -1,7 +1,7 @@
 public import Bytes
 import Raft
 
-/// The last hour of one node, for the charts of `/ui`. It is kept only in memory (decision 0064).
+/// The last hour of one node, for the charts of `/ui`. It is kept only in memory (docs/internals/health.md#timeline).
 public struct Timeline: Sendable {
     /// The node's counters since its start, and its gauges.
     public struct Reading: Sendable {

@@ -2,7 +2,7 @@ import Bytes
 public import Raft
 
 /// Tracks whether the leader's entries commit and this node's requests reach it, which heartbeats do not show:
-/// docs/decisions/0025-health-is-judged-by-what-does-the-work.md.
+/// docs/internals/health.md#readiness.
 public struct Confirmation {
     /// The time for which entries stay uncommitted, or requests do not reach the leader, before a node is unready.
     private static let patienceMilliseconds: UInt64 = 3_000

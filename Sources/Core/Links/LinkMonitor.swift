@@ -1,7 +1,7 @@
 public import Raft
 
 /// A node's links to the other members, and the time limits that follow from them:
-/// docs/decisions/0050-slow-links.md.
+/// docs/internals/replication.md#slow-links.
 public struct LinkMonitor: Sendable {
     /// The longest time that a write may wait for congested links.
     public static let maximumWaitMilliseconds: UInt64 = 30_000

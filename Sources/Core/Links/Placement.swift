@@ -13,7 +13,7 @@ public struct PlacementSettings: Sendable {
     public init() {}
 }
 
-/// Decides when a leader hands over to a voter that is better placed: docs/decisions/0051-leader-placement.md.
+/// Decides when a leader hands over to a voter that is better placed: docs/internals/replication.md#leader-placement.
 public struct Placement: Sendable {
     public enum Reason: Sendable {
         case space, reach, priority, distance

@@ -1,7 +1,7 @@
 public import Raft
 
 /// Decides when a leader gives way: it does not serve a majority, and another voter has shown that it could.
-/// See docs/decisions/0058-partial-failures.md.
+/// See docs/internals/replication.md#partial-failures.
 public struct Succession: Sendable {
     /// The way in which a leader fails, the most certain first.
     public enum Failure: Sendable {

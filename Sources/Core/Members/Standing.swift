@@ -18,7 +18,7 @@ public enum Standing: Sendable {
     case removed
     /// It has accepted an invitation. Its directory is about to be discarded, so nothing may rewrite `FORMAT`.
     case restarting
-    /// It belongs to a second cluster (decision 0052).
+    /// It belongs to a second cluster.
     case suspended
     /// It runs on a copy of a running member's directory, and is about to exit. See ``Raft/CopyFile``.
     case copy

@@ -2,7 +2,7 @@ public import Raft
 public import StateMachine
 
 /// The clients' writes that a node has applied in the last hour, by the leader's timestamps. Every member applies the
-/// same entries, so its counts are those of the whole cluster (decision 0064).
+/// same entries, so its counts are those of the whole cluster (docs/internals/health.md#timeline).
 public struct AppliedWrites: Sendable {
     public static let intervalMilliseconds: UInt64 = 5_000
     private static let maximumIntervals = 720

@@ -1,7 +1,7 @@
 /// A state that its owner changes, and that others on the same thread read in place.
 ///
 /// A copy of ``StateMachine`` retains each of its parts. Swift makes one for every call on a class's property that it
-/// does not inline, unless the property is noncopyable: docs/decisions/0039-request-path.md.
+/// does not inline, unless the property is noncopyable: docs/internals/build.md#the-request-path.
 public final class SharedState {
     @usableFromInline
     struct Storage: ~Copyable {

@@ -1,6 +1,6 @@
 import Raft
 
-// Entries of session logs on disk: docs/decisions/0047-archived-entries.md.
+// Entries of session logs on disk: docs/internals/heaps.md#archiving.
 extension StateMachine {
     public var sessionArchive: SessionArchive {
         SessionArchive(

@@ -1,6 +1,7 @@
 import Etcd
 
-// The entries that a worker applies, since they would take too long on the event loop (decision 0035).
+// The entries that a worker applies, since they would take too long on the event loop
+// (docs/internals/event-loop.md#large-entries).
 
 extension StateMachine {
     /// True if an operation may change more than `limit` keys, or chunks of session logs.

@@ -1,7 +1,7 @@
 public import Etcd
 import Raft
 
-// etcd's API on the same keys and leases: docs/decisions/0030-one-keyspace-two-revisions.md.
+// etcd's API on the same keys and leases: docs/internals/apis.md#keyspace-and-revisions.
 
 extension StateMachine {
     /// The keys as etcd's clients see them.

@@ -1,6 +1,6 @@
 import Raft
 
-// The retention of etcd's history: docs/decisions/0037-etcd-history.md.
+// The retention of etcd's history: docs/internals/apis.md#history.
 
 /// The state of etcd's history. Sizes are in bytes.
 public struct HistoryStatus: Sendable {

@@ -1,6 +1,6 @@
 import Raft
 
-// The erasure of deleted data from the replicated state: docs/decisions/0046-purges.md.
+// The erasure of deleted data from the replicated state: docs/internals/session-logs.md#purges.
 
 extension StateMachine {
     /// The entry that is being applied.

@@ -21,7 +21,8 @@ public struct DamagedObject: Error, Sendable, Hashable, CustomStringConvertible 
     public var description: String { "\(path) is \(reason)\(cause.map { ": \($0)" } ?? "")" }
 }
 
-/// Many backups in one store, with each chunk stored once. It uses no locks: docs/decisions/0034-backup-repository.md.
+/// Many backups in one store, with each chunk stored once. It uses no locks:
+/// docs/internals/backups.md#repository-protocol.
 public struct Repository {
     let store: any ObjectStore
     /// Gets a line about the current step.

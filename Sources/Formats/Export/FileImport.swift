@@ -21,7 +21,7 @@ protocol PartsImport: AnyObject {
     func finish() throws -> Import.Outcome
 }
 
-/// Imports one file as the Python client stores it: the heap first, and then the key (decision 0063).
+/// Imports one file as the Python client stores it: the heap first, and then the key (docs/internals/clients.md#files).
 final class FileImport: PartsImport {
     /// The time for which a sweep spares the heap, as in the client.
     private static let fence: (seconds: Int, bytesPerSecond: Int, maximumSeconds: Int) = (600, 10_000, 86_400)

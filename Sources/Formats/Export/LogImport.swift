@@ -2,8 +2,9 @@ import Bytes
 import HTTP
 import StateMachine
 
-/// Imports one session log: it stages the entries, and commits them in one write (decision 0043). A log that exists
-/// and is not overwritten is compared instead, so that a repeated import succeeds.
+/// Imports one session log: it stages the entries, and commits them in one write
+/// (docs/internals/session-logs.md#staged-writes). A log that exists and is not overwritten is compared instead, so
+/// that a repeated import succeeds.
 final class LogImport: ImportTask {
     private enum Step {
         case lookUp, compare, stage, commit

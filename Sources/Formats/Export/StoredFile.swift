@@ -3,7 +3,8 @@ import HTTP
 import StateMachine
 import TLS
 
-/// A key of the Python client whose contents are a heap (decision 0063). Its `_operations/files.py` defines the names.
+/// A key of the Python client whose contents are a heap (docs/internals/clients.md#files). Its `_operations/files.py`
+/// defines the names.
 public struct StoredFile {
     private static let valueStart: [UInt8] = Array(#"{"stored in a heap: upgrade the raftd client to 0.10":""#.utf8)
     private static let idCount: Int = 32

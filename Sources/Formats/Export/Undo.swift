@@ -3,7 +3,8 @@ public import Raft
 public import Replay
 public import StateMachine
 
-/// Writes the items of an ``Accident`` back to a running cluster. It never replaces a later write (decision 0054).
+/// Writes the items of an ``Accident`` back to a running cluster. It never replaces a later write
+/// (docs/internals/backups.md#undo).
 public final class Undo {
     public enum Result: Equatable {
         case restored

@@ -3,7 +3,8 @@ import Etcd
 public import Raft
 public import StateMachine
 
-/// Finds the data that some entries have destroyed, and what clients have deleted on purpose since (decision 0054).
+/// Finds the data that some entries have destroyed, and what clients have deleted on purpose since
+/// (docs/internals/backups.md#undo).
 ///
 /// A replay feeds it the entries up to the accident's end, and ``scan(_:)`` the rest of the log.
 public final class Accident: ReplayTask {

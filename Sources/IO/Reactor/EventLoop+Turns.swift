@@ -1,7 +1,7 @@
 import Bytes
 import CLibUV
 
-// The end of a turn, and how turns share their time: docs/decisions/0035-bounded-turns.md.
+// The end of a turn, and how turns share their time: docs/internals/event-loop.md#bounded-turns.
 
 extension EventLoop {
     /// The number of rounds of deferred work in one turn, so that it cannot keep the loop from its sockets.

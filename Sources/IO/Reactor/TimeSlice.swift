@@ -1,4 +1,4 @@
-/// The share of a turn that one kind of work may take: docs/decisions/0035-bounded-turns.md.
+/// The share of a turn that one kind of work may take: docs/internals/event-loop.md#bounded-turns.
 public struct TimeSlice {
     private static let nanoseconds: UInt64 = 5_000_000
 

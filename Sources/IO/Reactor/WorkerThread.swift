@@ -5,7 +5,7 @@ import Synchronization
 /// A thread that runs one job at a time for an event loop.
 ///
 /// libuv's own pool wakes another thread each time, whose caches are cold, and which then waits for a lock that the loop still holds
-/// (docs/decisions/0001-one-thread-and-libuv.md has figures).
+/// (docs/internals/event-loop.md#threads has figures).
 final class WorkerThread {
     /// The memory that the thread shares with its owner. The semaphore orders their accesses.
     private struct Mailbox {

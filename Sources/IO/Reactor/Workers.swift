@@ -2,7 +2,7 @@ import Bytes
 import CLibUV
 import Synchronization
 
-/// Threads for computations that would take too long on the event loop: docs/decisions/0035-bounded-turns.md.
+/// Threads for computations that would take too long on the event loop: docs/internals/event-loop.md#bounded-turns.
 public final class Workers {
     /// Each lane has a thread, so that short jobs never wait for long ones.
     public enum Lane: Int, Sendable {

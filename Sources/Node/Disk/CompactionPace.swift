@@ -1,5 +1,5 @@
 /// Decides when a routine snapshot, or the removal of old files, gets its next slice:
-/// docs/decisions/0012-snapshots-and-compaction.md. Sizes are in bytes, and times in milliseconds.
+/// docs/internals/storage.md#pacing. Sizes are in bytes, and times in milliseconds.
 struct CompactionPace {
     /// The bytes that are due for each byte of log. The log therefore grows by at most a quarter of a snapshot's size
     /// while that is written, if the disk is fast enough.

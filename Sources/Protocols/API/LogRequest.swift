@@ -2,7 +2,7 @@ public import HTTP
 public import Raft
 public import StateMachine
 
-/// `GET /v1/log`: applied entries of the Raft log (decision 0054).
+/// `GET /v1/log`: applied entries of the Raft log (docs/internals/backups.md#continuous-backup).
 public struct LogRequest: Sendable {
     private let from: LogIndex?
     /// The host of the `raftctl backup --follow` that sends it, percent-encoded.

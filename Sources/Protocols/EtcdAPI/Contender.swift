@@ -5,7 +5,7 @@ import StateMachine
 ///
 /// Each contender has the key `NAME/LEASE`, and the key with the lowest create revision holds the lock. Calls with the
 /// same lease share the key, so a call that fails cannot know whether another has won with it. Its cleanup therefore
-/// deletes the key only while an older contender exists. See docs/decisions/0033-lock-cleanup.md.
+/// deletes the key only while an older contender exists. See docs/internals/apis.md#locks.
 ///
 /// - Invariant: at most one request is outstanding.
 struct Contender {

@@ -1,7 +1,8 @@
 // Configurations as entries of the log (thesis 4.1): in force when appended, undone when truncated.
 //
 // Before the voters change, the majority that will decide afterwards proves that it is alive. Otherwise the removal of one voter right
-// after the death of another, or the promotion of a dead learner, would leave a cluster without a majority: docs/decisions/0011.
+// after the death of another, or the promotion of a dead learner, would leave a cluster without a majority:
+// docs/internals/membership.md#configuration-changes.
 
 //
 // What the owner asks in every turn is always inlined: there it reads a field or two, while a call on a value that a class holds copies

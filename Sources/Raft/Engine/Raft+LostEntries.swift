@@ -1,7 +1,7 @@
 // A disk that has lost entries which it had synced: a write cache without a battery, or an older copy of the directory. Raft assumes that
 // this does not happen (thesis 3.8): a leader would count entries that are gone, and by its commit index the follower would commit others
 // in their place. So each heartbeat names the entries that the leader counts, and the follower compares them with its log:
-// docs/decisions/0020-a-disk-that-forgets.md.
+// docs/internals/replication.md#lost-writes.
 
 /// Entries that a member had acknowledged, and that its disk no longer holds.
 public struct LostEntries: Sendable, Equatable {

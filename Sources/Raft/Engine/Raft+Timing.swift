@@ -1,4 +1,4 @@
-// Time limits on distant and congested links: docs/decisions/0050-slow-links.md. Safety depends on none of them.
+// Time limits on distant and congested links: docs/internals/replication.md#slow-links. Safety depends on none of them.
 
 /// The measured round trips that lengthen the engine's time limits, in milliseconds. Both are 0 on a LAN.
 public struct RoundTrips: Sendable, Equatable {

@@ -96,8 +96,8 @@ extension SegmentedLog {
         return max(rest, settings.segmentSize - SegmentHeader.size)
     }
 
-    /// A file that grows with every batch costs a journal commit with every sync (docs/decisions/0002-segmented-log.md): the log
-    /// goes on in the prepared one.
+    /// A file that grows with every batch costs a journal commit with every sync (docs/internals/storage.md#the-log):
+    /// the log goes on in the prepared one.
     private mutating func leaveGrowingTail() {
         if let tail, tail.fileSize == tail.end { self.tail?.limit = nil }
     }

@@ -22,8 +22,8 @@ public enum InvitationResponse: Sendable, Equatable {
     case rejected(reason: String)
 }
 
-/// A request that a node of a second cluster stops serving: docs/decisions/0052-second-clusters.md. Its response is an
-/// ``InvitationResponse``.
+/// A request that a node of a second cluster stops serving: docs/internals/membership.md#second-clusters. Its response
+/// is an ``InvitationResponse``.
 public enum SuspensionRequest: Sendable, Equatable {
     /// The sender's cluster has a member with the recipient's ID and address.
     /// - Parameters:

@@ -28,7 +28,7 @@ extension PeerRequest {
     public var isLinkCheck: Bool { if case .ping(let ping) = body { !ping.padding.isEmpty } else { false } }
 }
 
-/// A member's account of its links: docs/decisions/0058-partial-failures.md.
+/// A member's account of its links: docs/internals/replication.md#partial-failures.
 public struct LinkReport: Sendable, Equatable {
     /// True if it has seen a failure lately, so that all members should check their links.
     public var requestsChecks = false

@@ -1,4 +1,4 @@
-"""The builds that tests run on (docs/decisions/0032-build-time.md)."""
+"""The builds that tests run on (docs/internals/build.md#test-builds)."""
 
 import json
 import os

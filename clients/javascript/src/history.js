@@ -1,5 +1,5 @@
 // Loads a whole log, but transfers only the entries that the client has not loaded before:
-// docs/decisions/0048-client-transports.md.
+// docs/internals/clients.md#conversation-adapters.
 
 import { PAGE_ENTRIES, readTail } from "./conversation.js";
 import { encode } from "./json.js";

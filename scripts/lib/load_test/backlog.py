@@ -1,4 +1,4 @@
-"""Decides from a step's backlog whether the cluster kept up (docs/decisions/0060-load-test.md)."""
+"""Decides from a step's backlog whether the cluster kept up (docs/internals/health.md#load-test)."""
 
 import math
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Chooses the rate of each step, and finds the limits in the steps so far (docs/decisions/0060-load-test.md)."""
+"""Chooses the rate of each step, and finds the limits in the steps so far (docs/internals/health.md#load-test)."""
 
 import math
 from collections.abc import Sequence

@@ -3,7 +3,8 @@ public import Raft
 import ReplicaTypes
 public import StateMachine
 
-/// The leader's work of moving entries into packs, and of rewriting packs, one batch at a time (decision 0047).
+/// The leader's work of moving entries into packs, and of rewriting packs, one batch at a time
+/// (docs/internals/heaps.md#archiving).
 ///
 /// It has the ``ChunkStore`` run its jobs, reads and uploads, and collects their results in its own turn.
 public struct Archiver {

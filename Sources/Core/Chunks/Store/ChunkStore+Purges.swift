@@ -1,6 +1,7 @@
 public import Raft
 
-// The store's part in a purge (decision 0046): the chunks in flight land, and then all garbage is deleted.
+// The store's part in a purge (docs/internals/session-logs.md#purges): the chunks in flight land, and then all garbage
+// is deleted.
 extension ChunkStore {
     /// The chunks that may still reach the disk, in any order.
     public var chunksInFlight: [Chunk.ID] { fetches.ids + writer.ids }

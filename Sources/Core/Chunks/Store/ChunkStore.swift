@@ -4,7 +4,7 @@ import ReplicaTypes
 public import StateMachine
 
 /// A node's files in `contents/`, without I/O: it stores, serves, repairs and deletes the chunks of heaps and the packs
-/// of archived entries (decisions 0028 and 0029). Events go in by ``step(_:view:)``, and work comes out of
+/// of archived entries (docs/internals/heaps.md). Events go in by ``step(_:view:)``, and work comes out of
 /// ``takeOutputs()``. Nothing calls back.
 ///
 /// A member *holds* a chunk when it promises to keep it for two garbage collection rounds, called *sweeps*. A backup or

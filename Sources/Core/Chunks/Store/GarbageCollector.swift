@@ -2,7 +2,8 @@ import Raft
 import ReplicaTypes
 import StateMachine
 
-/// The deletion of unused files. It runs in rounds, called sweeps, which the log orders (decision 0029).
+/// The deletion of unused files. It runs in rounds, called sweeps, which the log orders
+/// (docs/internals/heaps.md#garbage-collection).
 struct GarbageCollector {
     /// The expiry of a backup's pin by this node's clock. Every member has one, so a leader change does not restart it.
     fileprivate struct PinTimer {

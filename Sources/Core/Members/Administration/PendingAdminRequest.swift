@@ -1,6 +1,7 @@
 public import Raft
 
-/// An operator's request at the node that has received it, until it is answered (decision 0065).
+/// An operator's request at the node that has received it, until it is answered
+/// (docs/internals/membership.md#administrative-requests).
 public struct PendingAdminRequest: Sendable {
     public enum State: Sendable, Equatable {
         /// Until the next attempt, or until there is a leader.

@@ -1,7 +1,8 @@
 import Diagnostics
 import Raft
 
-// A cluster of one serves only while its listed peers give no reason against it (decision 0061).
+// A cluster of one serves only while its listed peers give no reason against it
+// (docs/internals/membership.md#clusters-of-one).
 extension Discovery {
     func startSurvey(_ formation: Formation, _ view: View, now: Instant) {
         guard view.hasEntries, isOnlyMember(view), view.hasNeverGrown, !listedAddresses.isEmpty else { return }

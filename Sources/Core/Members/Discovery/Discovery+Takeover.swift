@@ -1,7 +1,7 @@
 import Diagnostics
 import Raft
 
-// The recipient's side of an invitation (decision 0040), and of a request to suspend (decision 0052).
+// The recipient's side of an invitation, and of a request to suspend (docs/internals/membership.md).
 
 extension Discovery {
     /// See ``Takeover/hasData``.

@@ -1,6 +1,7 @@
 import Raft
 
-/// The responses of listed peers that keep a node from serving its cluster of one (decision 0061).
+/// The responses of listed peers that keep a node from serving its cluster of one
+/// (docs/internals/membership.md#clusters-of-one).
 /// A finding ends only by another response from its address.
 struct PeerFindings {
     /// At most one for each address, sorted by address.

@@ -1,6 +1,7 @@
 import Raft
 
-/// The queries of a node whose cluster has never had another member to its listed peers (decision 0061).
+/// The queries of a node whose cluster has never had another member to its listed peers
+/// (docs/internals/membership.md#clusters-of-one).
 struct PeerSurvey {
     /// The end of ``Standing/checking``. It is earlier than the timeout of the requests that wait for it.
     let checkDeadline: Instant

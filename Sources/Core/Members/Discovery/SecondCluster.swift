@@ -1,6 +1,6 @@
 public import Raft
 
-// The rule by which one of two clusters with the same members stops: docs/decisions/0052-second-clusters.md.
+// The rule by which one of two clusters with the same members stops: docs/internals/membership.md#second-clusters.
 extension Configuration {
     /// The members that have had a disk, for a ``Raft/SuspensionRequest/claim(members:isCertain:)``.
     public var claimedMembers: [PeerSpecification] {

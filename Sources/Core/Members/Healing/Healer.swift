@@ -13,7 +13,8 @@ public struct HealingSettings: Sendable, Equatable {
     public init() {}
 }
 
-/// Decides when a leader replaces a lost disk or removes a dead read replica: docs/decisions/0053-healing.md.
+/// Decides when a leader replaces a lost disk or removes a dead read replica:
+/// docs/internals/membership.md#automatic-replacement.
 public struct Healer: Sendable {
     /// The leader's knowledge of its cluster.
     public struct View: Sendable {

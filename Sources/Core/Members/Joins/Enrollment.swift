@@ -1,7 +1,7 @@
 public import Raft
 
 /// The leader's exchange with a node that is to join: it identifies the node, has it connect back, and invites it if
-/// necessary (decision 0040). The invitation comes last, because only that changes the node.
+/// necessary (docs/internals/membership.md#invitations). The invitation comes last, because only that changes the node.
 ///
 /// It begins with a hello. One request is in flight at a time, and its result yields the next ``Step``.
 public struct Enrollment: Sendable {

@@ -1,6 +1,7 @@
 public import Raft
 
-/// Decides what to send to a node that has a member's ID and address, but a cluster of its own (decision 0052).
+/// Decides what to send to a node that has a member's ID and address, but a cluster of its own
+/// (docs/internals/membership.md#second-clusters).
 public struct Reminders: Sendable {
     /// The least time between two reminders to one node.
     private static let intervalMilliseconds: UInt64 = 1_000

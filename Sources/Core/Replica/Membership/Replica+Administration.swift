@@ -2,7 +2,7 @@ import Bytes
 import Raft
 import StateMachine
 
-// The requests of operators at the node that has received them (decision 0065).
+// The requests of operators at the node that has received them (docs/internals/membership.md#administrative-requests).
 extension Replica {
     func administer(_ request: AdminRequest, id: UInt64, arrival: Instant, now: Instant) {
         if discovery.standing == .checking, !isStopping {

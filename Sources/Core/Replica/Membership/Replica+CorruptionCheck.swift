@@ -1,8 +1,8 @@
 import Raft
 import StateMachine
 
-// The members compare the hashes of their states: docs/decisions/0015-replica-hash.md. The reports are entries of the log, so every node
-// comes to the same verdict.
+// The members compare the hashes of their states: docs/internals/health.md#state-hashes. The reports are entries of the
+// log, so every node comes to the same verdict.
 
 /// This node's part in the comparison of the members' states.
 struct CorruptionCheckSchedule {

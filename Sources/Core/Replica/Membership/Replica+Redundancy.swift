@@ -2,7 +2,7 @@ public import Raft
 import StateMachine
 
 /// A leader's record of which voters keep up with the log and have all heap contents:
-/// docs/decisions/0042-fault-tolerance.md.
+/// docs/internals/health.md#fault-tolerance.
 struct VoterAudit {
     /// The time for which a voter may acknowledge nothing, or lack the contents of recent uploads, in milliseconds.
     static let graceMilliseconds: UInt64 = 2_000

@@ -1,7 +1,7 @@
 import Raft
 public import StateMachine
 
-/// This node's part in purges: docs/decisions/0046-purges.md.
+/// This node's part in purges: docs/internals/session-logs.md#purges.
 struct PurgeUpkeep {
     /// The erasure of this node's files after one purge. A later purge waits for it, so that none starves.
     struct Erasure {

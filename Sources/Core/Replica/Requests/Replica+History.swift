@@ -1,7 +1,7 @@
 import Raft
 import StateMachine
 
-/// This node's part in the retention of etcd's history: docs/decisions/0037-etcd-history.md.
+/// This node's part in the retention of etcd's history: docs/internals/apis.md#history.
 struct HistoryUpkeep {
     /// The time for which running watches can still read evicted changes.
     static let graceMilliseconds: UInt64 = 5_000

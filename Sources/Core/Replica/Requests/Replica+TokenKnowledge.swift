@@ -3,7 +3,7 @@ import StateMachine
 
 // No node serves anybody against a token that was made, changed or revoked, once that is acknowledged. A node judges requests by the tokens that it knows, for a
 // while after it has asked the leader. A leader acknowledges a change once every member has applied it, or has been silent for longer than that while:
-// docs/decisions/0022-tokens-are-checked-at-the-door.md.
+// docs/internals/security.md#tokens.
 
 /// The tokens that a node knows, and those that others may not know yet.
 struct TokenKnowledge {

@@ -1,4 +1,5 @@
-// `Diagnostics` and `ReplicaTypes` are targets of their own so that the APIs compile without `Replica` (docs/decisions/0032-build-time.md).
+// `Diagnostics` and `ReplicaTypes` are targets of their own so that the APIs compile without `Replica`
+// (docs/internals/build.md#build-time).
 @_exported public import Chunks
 @_exported public import Compaction
 @_exported public import Diagnostics

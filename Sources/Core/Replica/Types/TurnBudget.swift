@@ -1,4 +1,4 @@
-/// Tells a replica how much of its work fits into the current turn: docs/decisions/0035-bounded-turns.md.
+/// Tells a replica how much of its work fits into the current turn: docs/internals/event-loop.md#bounded-turns.
 public protocol TurnBudget: AnyObject {
     /// Asked before each step. Must allow one step of each task in every turn.
     func allows(_ task: ReplicaTask) -> Bool

@@ -1,7 +1,7 @@
 import Bytes
 public import Raft
 
-/// The descriptor of a run of entries whose bytes are in packs on disk (decision 0047).
+/// The descriptor of a run of entries whose bytes are in packs on disk (docs/internals/heaps.md#archiving).
 public struct ArchivedBlock: Sendable, Equatable {
     /// The first half of the digest of the block as it was first archived. Forks arrive at the same one.
     public struct ID: Sendable, Hashable {

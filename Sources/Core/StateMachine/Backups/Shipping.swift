@@ -1,7 +1,8 @@
 import Bytes
 public import Raft
 
-/// The progress that `raftctl backup --follow` reports (decision 0054). Times are Unix milliseconds of log entries.
+/// The progress that `raftctl backup --follow` reports (docs/internals/backups.md#continuous-backup). Times are Unix
+/// milliseconds of log entries.
 public struct Shipment: Sendable, Equatable {
     public static let intervalSeconds: ClosedRange<UInt64> = 1...60
 

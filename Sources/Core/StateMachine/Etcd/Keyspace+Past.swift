@@ -1,7 +1,7 @@
 import Bytes
 public import Etcd
 
-// Reads at earlier revisions: docs/decisions/0037-etcd-history.md.
+// Reads at earlier revisions: docs/internals/apis.md#history.
 extension Keyspace {
     /// The places of the changes that came after a revision.
     func changes(after wanted: Int64) -> Range<Int> {

@@ -7,7 +7,7 @@ public struct StoredContents: Sendable, Equatable {
     public let revision: UInt64
 }
 
-/// The manifests of all heaps that have contents, and the count of sweeps (docs/decisions/0029-numbered-sweeps.md).
+/// The manifests of all heaps that have contents, and the count of sweeps (docs/internals/heaps.md#garbage-collection).
 public struct HeapContents: Sendable {
     /// The chunks that an entry has put into a heap, and those that the heap had before.
     public struct Change: Sendable {

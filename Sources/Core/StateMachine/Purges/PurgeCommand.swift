@@ -1,7 +1,7 @@
 import Bytes
 public import Raft
 
-/// A step of a purge (decision 0046).
+/// A step of a purge (docs/internals/session-logs.md#purges).
 public enum PurgeCommand: Sendable, Equatable {
     /// Asks for the erasure of all that was deleted before this entry.
     case request

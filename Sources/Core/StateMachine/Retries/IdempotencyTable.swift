@@ -3,7 +3,8 @@ import Bytes
 /// The outcomes of the requests that clients gave a key, refusals included: a retry gets the first answer, usually for ten minutes.
 ///
 /// Time is that of the entries (``LogClock``), so every node forgets at the same entry. A full table forgets what is older than a minute, for
-/// which no client waits any more, and may exceed its limits for younger keys: docs/decisions/0049-conversation-path.md. A copy takes O(1).
+/// which no client waits any more, and may exceed its limits for younger keys:
+/// docs/internals/replication.md#retried-writes. A copy takes O(1).
 struct IdempotencyTable: Sendable {
     /// Beyond these, only the last minute is kept.
     struct Limits: Sendable, Equatable {

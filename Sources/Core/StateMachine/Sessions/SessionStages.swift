@@ -1,6 +1,6 @@
 import Bytes
 
-/// The stages of all session logs (decision 0043). No query or watch sees them.
+/// The stages of all session logs (docs/internals/session-logs.md#staged-writes). No query or watch sees them.
 ///
 /// Their archived blocks are in the table of the session logs, which each change borrows as `archive`.
 struct SessionStages: Sendable {

@@ -13,7 +13,7 @@ public struct SessionClosure: Sendable, Equatable {
     }
 }
 
-/// The writers that may change the entries of a session log (decision 0045).
+/// The writers that may change the entries of a session log (docs/internals/session-logs.md#streams).
 public enum SessionStatus: Sendable, Equatable {
     case open
     /// Only the holder of this lease, or a successor once it has ended.

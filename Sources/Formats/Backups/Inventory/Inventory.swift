@@ -1,7 +1,8 @@
 public import Raft
 public import Replay
 
-/// The restorable data of one cluster in a repository: its backups, chains, gaps and conflicts (decision 0054).
+/// The restorable data of one cluster in a repository: its backups, chains, gaps and conflicts
+/// (docs/internals/backups.md#continuous-backup).
 public struct Inventory: Sendable {
     public let cluster: ClusterID
     /// The finished ones, oldest first.

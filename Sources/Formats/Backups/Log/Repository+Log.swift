@@ -2,7 +2,7 @@ import Raft
 import Replay
 import StateMachine
 
-// The objects of continuous backup: docs/decisions/0054-continuous-backup.md.
+// The objects of continuous backup: docs/internals/backups.md#continuous-backup.
 extension Repository {
     /// A bundle ends with the chunk that reaches this size.
     static let bundleBytes: Int = 32 << 20

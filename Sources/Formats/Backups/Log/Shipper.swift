@@ -8,8 +8,8 @@ public protocol ShippedCluster: LiveLog {
     func record(_ shipment: Shipment) throws
 }
 
-/// Copies a cluster's log to a repository (docs/decisions/0054-continuous-backup.md). Several shippers may run: one is
-/// active, and two that both are only store entries twice.
+/// Copies a cluster's log to a repository (docs/internals/backups.md#continuous-backup). Several shippers may run: one
+/// is active, and two that both are only store entries twice.
 public final class Shipper {
     /// The end of the chain in the repository.
     private struct Position {

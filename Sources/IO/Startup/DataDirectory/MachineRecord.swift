@@ -2,8 +2,9 @@ import Glibc
 public import Raft
 public import Storage
 
-/// The facts that outlast a data volume, in a file beside the configuration (decision 0057). The file has
-/// one line, such as `member=true tokens=12`. It is padded and overwritten in place, so a change needs no free space.
+/// The facts that outlast a data volume, in a file beside the configuration
+/// (docs/internals/security.md#secured-installation). The file has one line, such as `member=true tokens=12`. It is
+/// padded and overwritten in place, so a change needs no free space.
 public struct MachineRecord: Sendable, Equatable {
     public let path: String
     public let exists: Bool

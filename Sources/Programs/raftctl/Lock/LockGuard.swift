@@ -3,7 +3,7 @@ import Glibc
 import Reactor
 
 /// The process between `raftctl lock` and its command. It ends all that the command has started before the lease ends, and when the holder is
-/// gone, even by `kill -9`. See docs/decisions/0024-a-lock-ends-all-that-it-has-started.md.
+/// gone, even by `kill -9`. See docs/internals/leases.md#raftctl-lock.
 ///
 /// It is the same program, started again. All that it hears of are signals, which it waits for: none interrupts it, none ends it, and Ctrl-Z does
 /// not stop it.

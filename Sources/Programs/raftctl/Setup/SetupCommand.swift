@@ -7,7 +7,8 @@ import Startup
 import Storage
 import TLS
 
-/// `raftctl setup`: writes the configuration of a new, secured member (docs/decisions/0057-secured-installation.md).
+/// `raftctl setup`: writes the configuration of a new, secured member
+/// (docs/internals/security.md#secured-installation).
 struct SetupCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "setup",

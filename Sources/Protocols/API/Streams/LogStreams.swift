@@ -3,7 +3,8 @@ import HTTP
 import ReplicaTypes
 import StateMachine
 
-/// Serves all readers of `/v1/sessions/NAME/stream` on a node, and ends them if it is cut off (decision 0045).
+/// Serves all readers of `/v1/sessions/NAME/stream` on a node, and ends them if it is cut off
+/// (docs/internals/session-logs.md#streams).
 public final class LogStreams {
     public struct Limits: Sendable {
         /// The bytes that one step of a reader encodes.

@@ -1,4 +1,4 @@
-/// Spreads long work over turns and threads: docs/decisions/0035-bounded-turns.md.
+/// Spreads long work over turns and threads: docs/internals/event-loop.md#bounded-turns.
 public protocol Scheduler: AnyObject {
     /// True if the current turn has done enough.
     var shouldYield: Bool { get }

@@ -18,7 +18,7 @@ CLIENT_SECONDS = (
 )
 """From the cluster's recovery until a client of all nodes has written."""
 FAILOVER_SECONDS = (
-    5 * ELECTION_SECONDS  # A throttled link excuses a leader's silence for this long (decision 0050).
+    5 * ELECTION_SECONDS  # A throttled link excuses a leader's silence for this long.
     + 2 * (ELECTION_SECONDS + 4 * ROUND_TRIP_SECONDS)  # A split vote, and then an election.
 )
 

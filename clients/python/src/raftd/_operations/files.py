@@ -1,4 +1,4 @@
-"""Files: keys whose contents are in a heap. Decision 0063 has the design.
+"""Files: keys whose contents are in a heap. docs/internals/clients.md#files has the design.
 
     RECORDS/NAME                the record, which begins with a JSON object whose first member has the ID
     RECORDS/NAME/@file-ID       the heap, which never changes

@@ -1,1 +1,1 @@
-"""Threads as session logs. `entries` describes the format, and decision 0056 the reasons."""
+"""Threads as session logs. `entries` describes the format, and docs/internals/clients.md the reasons."""
