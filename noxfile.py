@@ -3,6 +3,7 @@
 import re
 import shutil
 import sys
+from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -30,27 +31,27 @@ PARTS = {
 """Each worker imports all that its part needs. Most tests wait, so workers outnumber cores."""
 MARKERS = {"full": "(ci or not extended) and not nightly", "extended": "extended and not nightly"}
 
-TOOL_JOBS = {
-    "mutants": ("prove mutants", "prove mutants --rotate 4", None),
-    "fuzz": ("prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2", None),
-    "sanitizers": ("check address thread", "check --short address thread", None),
-    "coverage": ("prove sim-coverage", "prove sim-coverage --runs 20", None),
-    "instructions": ("measure instructions --build tests", None, OPTIMIZED),
-    "crash-points": ("prove crash-points", "prove crash-points --every 10", OPTIMIZED),
-    "seeds": ("prove sim --runs 1000", "prove sim --seed 31 --runs 100", OPTIMIZED),
-    "month": ("prove month", "prove month --minutes 0 --seed 1", OPTIMIZED),
-    "torture": ("prove torture --minutes 30", None, OPTIMIZED),
-    "stalls": ("prove stalls", None, OPTIMIZED),
-    "grow": ("prove grow", None, OPTIMIZED),
-    "bounded": ("prove bounded --gib 10", None, OPTIMIZED),
-    "network": ("measure network", None, OPTIMIZED),
-    "stream-soak": ("measure streams --parts soak --systems raftd", None, OPTIMIZED),
-    "large-purge": ("measure purge", None, OPTIMIZED),
-    "search": ("measure search", None, OPTIMIZED),
-}
-"""The nightly jobs that are commands in scripts: the full form, the short form, and the build unless it has its own."""
-JOB_OPTIONS = {"partial-failures": ["-v", "-n10", "--dist=worksteal"]}
-"""Of pytest, for the nightly jobs whose tests run concurrently."""
+TOOLS = [
+    ("simulation", "prove sim --runs 1000", "prove sim --seed 31 --runs 100", OPTIMIZED),
+    ("simulation", "prove crash-points", "prove crash-points --every 10", OPTIMIZED),
+    ("simulation", "prove sim-coverage", "prove sim-coverage --runs 20", None),
+    ("fuzzing", "check address thread", "check --short address thread", None),
+    ("fuzzing", "prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2", None),
+    ("mutants", "prove mutants", "prove mutants --rotate 4", None),
+    ("faults", "prove torture --minutes 30", None, OPTIMIZED),
+    ("faults", "prove grow", None, OPTIMIZED),
+    ("soak", "prove month", "prove month --minutes 0 --seed 1", OPTIMIZED),
+    ("soak", "prove stalls", None, OPTIMIZED),
+    ("soak", "prove bounded --gib 10", None, OPTIMIZED),
+    ("benchmarks", "measure instructions --build tests", None, OPTIMIZED),
+    ("benchmarks", "measure network", None, OPTIMIZED),
+    ("benchmarks", "measure streams --parts soak --systems raftd", None, OPTIMIZED),
+    ("benchmarks", "measure purge", None, OPTIMIZED),
+    ("benchmarks", "measure search", None, OPTIMIZED),
+]
+"""The nightly steps that are commands in scripts: the job, the full and the short form, and the build, if any."""
+FILE_OPTIONS = {"Tests/System/healing/test_partial_failures.py": ["-v", "-n10", "--dist=worksteal"]}
+"""Of pytest, for the files whose nightly tests run concurrently."""
 
 
 def add(tier: str, part: str, run: Callable[[nox.Session], object]) -> None:
@@ -107,12 +108,28 @@ def suite(tier: str, part: str, session: nox.Session) -> None:
     pytest(session, OPTIMIZED, "-q", "-m", MARKERS[tier], *PARTS[part])
 
 
-def marked_job(job: str, marker: str, session: nox.Session) -> None:
-    pytest(session, None, *JOB_OPTIONS.get(job, ["-vs"]), "-m", marker, *files_with(f'nightly(job="{job}"'))
+def marked_file(marker: str, file: str, session: nox.Session) -> None:
+    name = f"{session.name.partition('(')[0]}.{file.replace('/', '.')}"
+    pytest(session, None, *FILE_OPTIONS.get(file, ["-vs"]), "-m", marker, file, name=name)
 
 
 def tool(command: str, build: Build | None, session: nox.Session) -> None:
     session.run(*f"scripts/{command}".split(), env=binaries(build))
+
+
+def add_jobs(tier: str) -> None:
+    """Each command and each file of a job is a session, so that a failure does not end the others."""
+    steps = defaultdict(list)
+    for job, full, short, build in TOOLS:
+        if command := full if tier == "nightly" else short:
+            steps[job].append(nox.param(partial(tool, command, build), id=f"scripts/{command}"))
+    for job in sorted(set(re.findall(r'nightly\(job="([\w-]+)"', "".join(TESTS.values())))):
+        marker = f'nightly(job="{job}"' + ("" if tier == "nightly" else ", short=True")
+        for file in files_with(marker):
+            steps[job].append(nox.param(partial(marked_file, f"{marker})", file), id=file))
+    for job, params in steps.items():
+        run = nox.parametrize("step", params)(lambda session, step: step(session))
+        nox.session(name=f"{tier}-{job}", tags=[tier], default=False)(run)
 
 
 for tier, unoptimized in [("quick", DEBUG), ("plain", PLAIN)]:
@@ -124,11 +141,5 @@ for tier in MARKERS:
     for part in PARTS:
         add(tier, part, partial(suite, tier, part))
 add("extended", "mutants", partial(tool, "prove mutants --rotate 2", None))
-for job, (full, short, build) in TOOL_JOBS.items():
-    add("nightly", job, partial(tool, full, build))
-    if short:
-        add("short", job, partial(tool, short, build))
-for job in sorted(set(re.findall(r'nightly\(job="([\w-]+)"', "".join(TESTS.values())))):
-    add("nightly", job, partial(marked_job, job, f'nightly(job="{job}")'))
-    if files_with(marker := f'nightly(job="{job}", short=True)'):
-        add("short", job, partial(marked_job, job, marker))
+add_jobs("nightly")
+add_jobs("short")

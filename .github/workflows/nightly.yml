@@ -36,4 +36,4 @@ jobs:
       name: ${{ matrix.job }}
       command: scripts/test --nightly ${{ matrix.job }}
       # Hosted runners allow at most 360.
-      minutes: ${{ contains(fromJSON('["mutants", "fuzz"]'), matrix.job) && 355 || 180 }}
+      minutes: 355

@@ -137,8 +137,8 @@ class Trial:
     ("shape", "count", "flags"),
     [
         pytest.param(Shape(100, 2000, connections=4), 420, SMALL, id="small", marks=pytest.mark.extended),
-        pytest.param(TRANSCRIPT, 2500, FULL, id="transcripts", marks=pytest.mark.nightly(job="archive")),
-        pytest.param(CHAT, 250_000, FULL, id="chats", marks=pytest.mark.nightly(job="archive")),
+        pytest.param(TRANSCRIPT, 2500, FULL, id="transcripts", marks=pytest.mark.nightly(job="soak")),
+        pytest.param(CHAT, 250_000, FULL, id="chats", marks=pytest.mark.nightly(job="soak")),
     ],
 )
 def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanup, seed, shape, count, flags):

@@ -28,7 +28,7 @@ FOLLOW = "enable --now raftd-backup-follow"
 RESTORE = "raftctl restore"
 
 
-@pytest.fixture(params=["moto", pytest.param("minio", marks=pytest.mark.nightly(job="continuous"))])
+@pytest.fixture(params=["moto", pytest.param("minio", marks=pytest.mark.nightly(job="backups"))])
 def drill(request, programs, tmp_path):
     if request.param == "minio":
         require_conda("minio", [os.environ.get("MINIO_BINARY") or "minio"], ["minio-server"])

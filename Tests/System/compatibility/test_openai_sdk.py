@@ -50,8 +50,8 @@ def sources():
 @pytest.mark.parametrize(
     "files",
     [
-        pytest.param(SHORT, id="short", marks=pytest.mark.nightly(job="openai-sdk", short=True)),
-        pytest.param(ALL, id="full", marks=pytest.mark.nightly(job="openai-sdk")),
+        pytest.param(SHORT, id="short", marks=pytest.mark.nightly(job="frameworks", short=True)),
+        pytest.param(ALL, id="full", marks=pytest.mark.nightly(job="frameworks")),
     ],
 )
 def test_the_adapter_passes_the_tests_of_the_sdk(files, sources, member, tmp_path, cleanup):

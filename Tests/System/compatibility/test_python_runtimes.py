@@ -25,7 +25,7 @@ SECOND_ADDRESS = "127.0.0.2"
 PATCH_TIMES = ["before-import", "after-import", "after-client"]
 RUNTIMES = ["asyncio", "uvloop", "eager", "uvloop-eager", "threads"]
 RUNTIMES += [f"{library}:{moment}" for library in ("gevent", "eventlet") for moment in PATCH_TIMES]
-NIGHTLY = pytest.mark.nightly(job="python-runtimes")
+NIGHTLY = pytest.mark.nightly(job="integrations")
 IF_MICROMAMBA = pytest.mark.skipif(not shutil.which("micromamba"), reason="micromamba is not installed")
 
 

@@ -18,7 +18,7 @@ RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "client.test.js"], "own": ["test_feed.py"]}
 GROUPS = {"agent_sdks/test_file_applications.py": "applications", "copying/test_manual.py": "benchmarks"}
-NIGHTLY = pytest.mark.nightly(job="released-clients")
+NIGHTLY = pytest.mark.nightly(job="upgrades")
 CASES = [
     *(pytest.param(each, files, id=f"short-{each}", marks=pytest.mark.extended) for each, files in SHORT.items()),
     *(pytest.param("own", files, id=f"full-own-{suite}", marks=NIGHTLY) for suite, files in suites.SUITES.items()),

@@ -16,7 +16,7 @@ MEMORY_MIB = 512
     ("uploads", "mb", "large_mb", "attempts", "flags"),
     [
         pytest.param(30, 3, 30, 9, PATIENT_FLAGS, id="short", marks=pytest.mark.extended),
-        pytest.param(100, 20, 1000, 3, [], id="full", marks=pytest.mark.nightly(job="contents")),
+        pytest.param(100, 20, 1000, 3, [], id="full", marks=pytest.mark.nightly(job="soak")),
     ],
 )
 def test_uploads_survive_a_killed_leader_in_bounded_memory(programs, tmp_path, uploads, mb, large_mb, attempts, flags):

@@ -33,7 +33,7 @@ class NumberedLoad(PacedLoad):
         return await client.request("PUT", f"/v1/kv/PLAIN-{count}", self.value)
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, tmp_path, random):
     require_conda("minio", [os.environ.get("MINIO_BINARY") or "minio"], ["minio-server"])
     server = cleanup.enter_context(S3Server(tmp_path / "s3", "minio"))
@@ -94,7 +94,7 @@ class Users:
 
 @pytest.mark.parametrize(
     "count",
-    [pytest.param(200, marks=pytest.mark.extended), pytest.param(5000, marks=pytest.mark.nightly(job="continuous"))],
+    [pytest.param(200, marks=pytest.mark.extended), pytest.param(5000, marks=pytest.mark.nightly(job="backups"))],
 )
 def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_path, count, random):
     cluster = started_cluster("--archive-after=0", count=3 if count > 1000 else 1)

@@ -168,8 +168,8 @@ class Trial:
     "store, rounds, moments",
     [
         pytest.param("healthy", 1, 10, marks=pytest.mark.extended),
-        pytest.param("healthy", 10, 100, marks=pytest.mark.nightly(job="continuous")),
-        pytest.param("failing", 10, 100, marks=[pytest.mark.nightly(job="continuous"), pytest.mark.debian("rclone")]),
+        pytest.param("healthy", 10, 100, marks=pytest.mark.nightly(job="backups")),
+        pytest.param("failing", 10, 100, marks=[pytest.mark.nightly(job="backups"), pytest.mark.debian("rclone")]),
     ],
 )
 def test_restores_equal_the_journal(raftctl, started_cluster, request, store, rounds, moments, random):

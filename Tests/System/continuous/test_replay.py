@@ -210,7 +210,7 @@ def test_a_backup_file_continues_with_the_log_of_the_cluster(raftctl, data, node
     last_restorable(raftctl("export", "--from=file", "--live", "--revision", revision + 1000, status=1).errors)
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_a_file_from_curl_is_replayed(raftctl, data, node):
     raftctl.follow()
     wait_restorable(node, data.put("key", "old"))

@@ -19,7 +19,7 @@ from testbed.support.waiting import eventually
 @pytest.fixture(
     params=[
         pytest.param("folder", marks=pytest.mark.extended),
-        pytest.param("s3", marks=pytest.mark.nightly(job="continuous")),
+        pytest.param("s3", marks=pytest.mark.nightly(job="backups")),
     ]
 )
 def remove(request, raftctl, cleanup, tmp_path):

@@ -49,7 +49,7 @@ def test_the_operator_token_goes_only_to_its_own_node(raftctl, cluster):
     assert [node.node_id for node in cluster.nodes if "audit: refused" in node.logged] == []
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_a_shipper_continues_with_the_new_operator_token_of_a_restarted_node(raftctl, member):
     raftctl.connect(member)
     data = Data(member, require_tokens(member).access.token)
@@ -63,7 +63,7 @@ def test_a_shipper_continues_with_the_new_operator_token_of_a_restarted_node(raf
     assert "token is unknown" not in member.logged
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_a_stopping_shipper_uploads_once_more(raftctl, data, node):
     first = raftctl.follow()
     wait_restorable(node)
@@ -101,7 +101,7 @@ def test_another_shipper_takes_over_with_the_chunks_that_were_replaced_meanwhile
     eventually("the shipped chunk to be collected", lambda: len(chunk_files(node)) == 1)
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_every_member_keeps_the_log_of_a_delete_that_triggers_a_cleanup(raftctl, started_cluster):
     cluster = started_cluster()
     leader = cluster.wait_leader()
@@ -129,7 +129,7 @@ def test_every_member_keeps_the_log_of_a_delete_that_triggers_a_cleanup(raftctl,
     assert raftctl.contents("--session=large-unshipped") == {"sessions/large-unshipped": ["text"]}
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_a_rollback_of_all_disks_starts_a_new_chain(raftctl, data, node, tmp_path):
     shipper = raftctl.follow()
     wait_restorable(node, data.put("common"))
@@ -153,7 +153,7 @@ def test_a_rollback_of_all_disks_starts_a_new_chain(raftctl, data, node, tmp_pat
     assert raftctl.replayed("--latest") == {"kv/common": "value", "kv/new": "value"}
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 @pytest.mark.debian("rclone")
 @pytest.mark.parametrize("fault", [Fault.FAIL, Fault.STALL], ids=["failing", "stalling"])
 def test_a_dead_bucket_stops_no_write_and_no_purge(raftctl, member, bucket, fault):
@@ -184,7 +184,7 @@ def test_a_dead_bucket_stops_no_write_and_no_purge(raftctl, member, bucket, faul
     wait_backups(member, continuous=None)
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_the_erasure_procedure_leaves_no_marker_in_the_repository(raftctl, started_node):
     node = started_node("--archive-after=0")
     raftctl.connect(node)

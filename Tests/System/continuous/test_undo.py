@@ -54,7 +54,7 @@ def test_changes_lists_what_destroyed_data(raftctl, data):
     assert "found no such change" in raftctl("changes", "--prefix=c").errors
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_the_batches_of_a_prefix_delete_are_one_change(raftctl, data):
     load(raftctl, [record for number in range(1100) for record in log(f"k{number}", number)])
     before = raftctl.contents()
@@ -128,7 +128,7 @@ def test_a_later_delete_counts_even_if_it_found_nothing(raftctl, data):
     assert raftctl.contents() == {"sessions/p-cleared": [], "sessions/p-kept": ["text"]}
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_expired_and_leased_items_are_skipped(raftctl, data):
     call(data.caller, "lease/grant", ID=7, TTL=600)
     call(data.caller, "kv/put", key=b"p-leased", lease=7)
@@ -216,7 +216,7 @@ def test_heaps_and_revisions_without_a_loss_are_reported(raftctl, data, node):
     assert "does not exist" in raftctl("undo", harmless + 1000, status=1).errors
 
 
-@pytest.mark.nightly(job="continuous")
+@pytest.mark.nightly(job="backups")
 def test_a_purge_or_a_gap_after_the_accident_needs_force(raftctl, data, node):
     raftctl.environment["RAFTCTL_REPO"] = str(raftctl.repository)
     shipper = raftctl.follow()

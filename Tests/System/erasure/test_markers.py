@@ -60,7 +60,7 @@ def check_each_report(nodes):
 @pytest.mark.ci
 @pytest.mark.parametrize(
     "moment",
-    [pytest.param("early", marks=pytest.mark.extended), pytest.param("late", marks=pytest.mark.nightly(job="erasure"))],
+    [pytest.param("early", marks=pytest.mark.extended), pytest.param("late", marks=pytest.mark.nightly(job="backups"))],
 )
 def test_a_purge_erases_every_marker(started_cluster, raftctl, cleanup, connect, moment):
     """Early: the leader dies before it logs the purge. Late: after that, and the follower returns last."""

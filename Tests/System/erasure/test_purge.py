@@ -46,7 +46,7 @@ def test_only_administrators_purge_and_see_the_usage(node):
         assert [caller.ask(*request).status for caller in (api(node), writer, admin)] == [401, 403, 200]
 
 
-@pytest.mark.nightly(job="erasure")
+@pytest.mark.nightly(job="backups")
 def test_a_member_that_is_down_is_named_and_finishes_by_itself(cluster, raftctl):
     leader, (_, absent) = roles(cluster)
     raftctl.connect(leader)
@@ -60,7 +60,7 @@ def test_a_member_that_is_down_is_named_and_finishes_by_itself(cluster, raftctl)
     assert [in_files(node) for node in cluster.nodes] == [{}] * 3
 
 
-@pytest.mark.nightly(job="erasure")
+@pytest.mark.nightly(job="backups")
 def test_a_leftover_directory_is_named_and_kept(started_cluster, programs, raftctl):
     cluster = started_cluster("--peers", "", count=1)
     (node,) = cluster.nodes
@@ -79,7 +79,7 @@ def test_a_leftover_directory_is_named_and_kept(started_cluster, programs, raftc
     raftctl("purge")
 
 
-@pytest.mark.nightly(job="erasure")
+@pytest.mark.nightly(job="backups")
 def test_deleted_data_is_erased_by_the_deadline(started_cluster):
     """The second round begins just after a purge."""
     cluster = started_cluster("--purge-after=1m", "--segment-size=2MiB", "--max-value-size=64KiB")
@@ -93,7 +93,7 @@ def test_deleted_data_is_erased_by_the_deadline(started_cluster):
             assert not any(in_histories(node).values()) and not markers(node.get("/v1/backup").body)
 
 
-@pytest.mark.nightly(job="erasure")
+@pytest.mark.nightly(job="backups")
 def test_memory_and_disk_return_by_themselves(steady_cluster):
     nodes = steady_cluster.nodes
     caller = api(steady_cluster.wait_leader())

@@ -31,7 +31,7 @@ def compact(fleet, journal, plan):
     ("rounds", "items", "mb", "is_full"),
     [
         pytest.param(10, 3000, 3, False, id="short"),
-        pytest.param(30, 20_000, 50, True, id="full", marks=pytest.mark.nightly(job="compactions")),
+        pytest.param(30, 20_000, 50, True, id="full", marks=pytest.mark.nightly(job="soak")),
     ],
 )
 def test_readers_see_the_old_or_the_new_history(new_fleet, journal, seed, rounds, items, mb, is_full):

@@ -44,8 +44,8 @@ def run(new_fleet, journal, random, seconds, **protection):
 @pytest.mark.parametrize(
     "seconds",
     [
-        pytest.param(30, id="short", marks=pytest.mark.nightly(job="fleets", short=True)),
-        pytest.param(60, id="full", marks=pytest.mark.nightly(job="fleets")),
+        pytest.param(30, id="short", marks=pytest.mark.nightly(job="soak", short=True)),
+        pytest.param(60, id="full", marks=pytest.mark.nightly(job="soak")),
     ],
 )
 def test_each_turn_is_stored_once_and_in_order(new_fleet, journal, random, seconds):
@@ -53,12 +53,12 @@ def test_each_turn_is_stored_once_and_in_order(new_fleet, journal, random, secon
     assert journal.records("rejected"), "no fence was shown to hold"
 
 
-@pytest.mark.nightly(job="fleets")
+@pytest.mark.nightly(job="soak")
 def test_turns_interleave_without_leases(new_fleet, journal, random):
     assert run(new_fleet, journal, random, 30, takes_lease=False).interleaved
 
 
-@pytest.mark.nightly(job="fleets")
+@pytest.mark.nightly(job="soak")
 def test_unfenced_workers_write_after_their_lease(new_fleet, journal, random):
     assert run(new_fleet, journal, random, 30, is_fenced=False).late_writes
 

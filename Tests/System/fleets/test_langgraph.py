@@ -61,7 +61,7 @@ def branches(client):
 
 
 @pytest.mark.parametrize(
-    "seconds", [pytest.param(15, id="short"), pytest.param(60, id="full", marks=pytest.mark.nightly(job="fleets"))]
+    "seconds", [pytest.param(15, id="short"), pytest.param(60, id="full", marks=pytest.mark.nightly(job="soak"))]
 )
 def test_no_checkpoint_is_stored_after_its_lease(new_fleet, random, seconds):
     client = run(new_fleet, random, seconds, is_fenced=True)
@@ -71,7 +71,7 @@ def test_no_checkpoint_is_stored_after_its_lease(new_fleet, random, seconds):
     assert list(client.list("rejected/")), "no fence was shown to hold"
 
 
-@pytest.mark.nightly(job="fleets")
+@pytest.mark.nightly(job="soak")
 def test_unfenced_savers_store_late_checkpoints(new_fleet, random):
     client = run(new_fleet, random, 60, is_fenced=False)
     assert late_checkpoints(client) and branches(client)

@@ -73,7 +73,7 @@ def check_recovery(probed, fault, victim, elections_before):
     assert [status for host, status in probed.exits if host is not victim or not fault.may_exit] == []
 
 
-@pytest.mark.nightly(job="partial-failures")
+@pytest.mark.nightly(job="faults")
 @pytest.mark.parametrize("size", [3, 5], ids=["three", "five"])
 @pytest.mark.parametrize("is_flapping", [False, True], ids=["steady", "flapping"])
 @pytest.mark.parametrize("role", FAULT_SECONDS)
@@ -153,7 +153,7 @@ CONTROLS = {
 }
 
 
-@pytest.mark.nightly(job="partial-failures")
+@pytest.mark.nightly(job="faults")
 @pytest.mark.parametrize("name", CONTROLS)
 @pytest.mark.parametrize("size", [3, 5], ids=["three", "five"])
 def test_no_election(probed_cluster, size, name):

@@ -64,17 +64,17 @@ def test_the_disk_of_the_leader_is_wiped(secured_cluster):
     wipe_in_turn(*secured_cluster("2s"), times=1)
 
 
-@pytest.mark.nightly(job="healing")
+@pytest.mark.nightly(job="faults")
 def test_each_of_three_disks_is_wiped_ten_times(secured_cluster):
     wipe_in_turn(*secured_cluster("2s"), times=30)
 
 
-@pytest.mark.nightly(job="healing")
+@pytest.mark.nightly(job="faults")
 def test_two_of_five_disks_are_wiped_at_once(secured_cluster):
     wipe_in_turn(*secured_cluster("2s", count=5), times=10, disks=2)
 
 
-@pytest.mark.nightly(job="healing")
+@pytest.mark.nightly(job="faults")
 @pytest.mark.root
 @pytest.mark.debian("iproute2")
 def test_disks_are_wiped_on_slow_links(secured_cluster, cleanup):
@@ -85,6 +85,6 @@ def test_disks_are_wiped_on_slow_links(secured_cluster, cleanup):
     wipe_in_turn(*secured_cluster("2s", network=network), times=10)
 
 
-@pytest.mark.nightly(job="healing")
+@pytest.mark.nightly(job="faults")
 def test_disks_are_wiped_with_the_delay_of_the_kubernetes_manifest(secured_cluster):
     wipe_in_turn(*secured_cluster("1m"), times=2)

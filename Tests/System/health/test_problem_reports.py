@@ -101,7 +101,7 @@ def expect_reports(cluster, problem, seconds):
     ("seconds", "flags"),
     [
         pytest.param(HANG_SECONDS, PATIENT_FLAGS, id="short", marks=pytest.mark.extended),
-        pytest.param(3, [], id="full", marks=pytest.mark.nightly(job="verdict")),
+        pytest.param(3, [], id="full", marks=pytest.mark.nightly(job="faults")),
     ],
 )
 def test_problems_are_reported_everywhere(tmp_path, cleanup, seconds, flags):

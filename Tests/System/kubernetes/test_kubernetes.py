@@ -15,7 +15,7 @@ from testbed.support.waiting import eventually
 
 from .kubernetes import start_apiserver
 
-pytestmark = pytest.mark.nightly(job="kubernetes", short=True)
+pytestmark = pytest.mark.nightly(job="integrations", short=True)
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 NAMES = [f"map-{number:04}" for number in range(2000)]

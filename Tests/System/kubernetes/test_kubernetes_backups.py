@@ -10,7 +10,7 @@ from testbed.support.continuous import wait_restorable
 
 from .control_plane import MANIFEST, ControlPlane, start_control_plane
 
-pytestmark = pytest.mark.nightly(job="kubernetes")
+pytestmark = pytest.mark.nightly(job="integrations")
 
 
 def test_the_backup_pods_are_valid_share_their_settings_and_run(programs, node, spawn, cleanup, tmp_path):

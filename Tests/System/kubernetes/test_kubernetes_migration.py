@@ -16,7 +16,7 @@ from testbed.support.waiting import eventually
 
 from .kubernetes import start_apiserver
 
-pytestmark = [pytest.mark.nightly(job="kubernetes"), pytest.mark.debian("etcd-server", "etcd-client")]
+pytestmark = [pytest.mark.nightly(job="integrations"), pytest.mark.debian("etcd-server", "etcd-client")]
 
 MAPS, EVENTS = (f"/api/v1/namespaces/default/{kind}" for kind in ("configmaps", "events"))
 NAMES = [f"map-{number:04}" for number in range(2000)]

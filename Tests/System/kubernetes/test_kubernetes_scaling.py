@@ -10,7 +10,7 @@ from testbed.support.waiting import eventually
 from .control_plane import MANIFEST, PODS, ControlPlane, start_control_plane
 from .kubelet import Kubelet, pod_network
 
-pytestmark = [pytest.mark.nightly(job="kubernetes"), pytest.mark.root, pytest.mark.debian("iproute2")]
+pytestmark = [pytest.mark.nightly(job="integrations"), pytest.mark.root, pytest.mark.debian("iproute2")]
 
 REPLACE_AFTER_SECONDS = 60
 """As in the manifest."""

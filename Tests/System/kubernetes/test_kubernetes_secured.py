@@ -16,7 +16,7 @@ from testbed.support.waiting import eventually
 from .control_plane import ControlPlane, start_control_plane
 from .kubelet import Kubelet, passes_probe, pod_network
 
-pytestmark = [pytest.mark.nightly(job="kubernetes"), pytest.mark.root, pytest.mark.debian("iproute2", "rclone")]
+pytestmark = [pytest.mark.nightly(job="integrations"), pytest.mark.root, pytest.mark.debian("iproute2", "rclone")]
 
 SUFFIXES = ["", ".default", ".default.svc", ".default.svc.cluster.local"]
 KUBECTL = """

@@ -6,7 +6,7 @@ from testbed.support.commands import run
 
 from .control_plane import MANIFEST, ControlPlane, image_of, is_ready, is_terminating, start_control_plane
 
-pytestmark = pytest.mark.nightly(job="kubernetes")
+pytestmark = pytest.mark.nightly(job="integrations")
 
 NAMES = ["raftd-0", "raftd-1", "raftd-2"]
 UPDATE = REPOSITORY / "deploy" / "kubernetes-update"

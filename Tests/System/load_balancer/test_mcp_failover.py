@@ -23,7 +23,7 @@ from .verdict import lost_streams, missed_writes
     ("clients", "listeners", "period", "seconds_per_fault", "is_untimed"),
     [
         pytest.param(20, 6, 1, 3, True, id="short", marks=pytest.mark.extended),
-        pytest.param(200, 12, 5, 50, False, id="full", marks=pytest.mark.nightly(job="proxy")),
+        pytest.param(200, 12, 5, 50, False, id="full", marks=pytest.mark.nightly(job="faults")),
     ],
 )
 def test_no_session_entry_or_notification_is_lost(

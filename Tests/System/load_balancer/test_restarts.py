@@ -16,7 +16,7 @@ from testbed.timings import PATIENT_FLAGS
     ("clients", "rounds", "is_untimed"),
     [
         pytest.param(8, 1, True, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
-        pytest.param(32, 2, False, id="full", marks=pytest.mark.nightly(job="restarts")),
+        pytest.param(32, 2, False, id="full", marks=pytest.mark.nightly(job="faults")),
     ],
 )
 def test_a_rolling_restart_fails_no_request(programs, tmp_path, cleanup, clients, rounds, is_untimed):

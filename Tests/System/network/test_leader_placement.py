@@ -10,7 +10,7 @@ from testbed.recorder import Writers
 from testbed.support.nodes import STEADY, roles
 from testbed.support.waiting import eventually
 
-pytestmark = [pytest.mark.nightly(job="leader-placement"), pytest.mark.root, pytest.mark.debian("iproute2")]
+pytestmark = [pytest.mark.nightly(job="faults"), pytest.mark.root, pytest.mark.debian("iproute2")]
 
 LAN = Link(rtt_ms=0.5, mbit=100, jitter_ms=0.5)
 DISTANT = Link(rtt_ms=80)

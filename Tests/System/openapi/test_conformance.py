@@ -13,7 +13,7 @@ from testbed.timings import STEADY_FLAGS
     ("phases", "examples"),
     [
         pytest.param("fuzzing", 5, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
-        pytest.param("coverage,fuzzing,stateful", 1000, id="full", marks=pytest.mark.nightly(job="openapi")),
+        pytest.param("coverage,fuzzing,stateful", 1000, id="full", marks=pytest.mark.nightly(job="integrations")),
     ],
 )
 def test_the_document_is_valid_and_responses_conform_to_it(programs, tmp_path, phases, examples):

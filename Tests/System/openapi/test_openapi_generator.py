@@ -105,7 +105,7 @@ def values_in(document):
     return [] if document is None else [repr(float(document) if type(document) is int else document)]
 
 
-@pytest.mark.nightly(job="openapi")
+@pytest.mark.nightly(job="integrations")
 @pytest.mark.parametrize(
     ("language", "run"), [("go", run_go), ("typescript-fetch", run_typescript), ("python", run_python)]
 )

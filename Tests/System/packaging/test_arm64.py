@@ -17,7 +17,7 @@ SLOW_NODE = ["--segment-size=9MiB", "--election-timeout-min=6000", "--election-t
 SECONDS = 300
 
 pytestmark = [
-    pytest.mark.nightly(job="arm64"),
+    pytest.mark.nightly(job="packaging"),
     pytest.mark.debian(*systems.TOOLS),
     pytest.mark.root,
     pytest.mark.skipif(platform.machine() != "x86_64", reason="needs an x86-64 host"),

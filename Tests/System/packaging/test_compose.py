@@ -22,7 +22,7 @@ from .images import BASE, Store
 from .test_from_git import publish
 
 pytestmark = [
-    pytest.mark.nightly(job="compose"),
+    pytest.mark.nightly(job="packaging"),
     pytest.mark.own_build,
     pytest.mark.root,
     pytest.mark.debian("buildah", *engine.TOOLS, *systems.TOOLS),

@@ -39,14 +39,14 @@ def run_readme(system):
     system.run(COMMANDS.format(cluster=cluster.strip(), test=test.strip(), port=port))
 
 
-@pytest.mark.nightly(job="fresh-system")
+@pytest.mark.nightly(job="packaging")
 def test_the_commands_of_the_readme_work_on_debian_13(tmp_path):
     system = FreshSystem(tmp_path, "trixie", PREREQUISITES)
     system.share_toolchain()
     run_readme(system)
 
 
-@pytest.mark.nightly(job="oldest-swift")
+@pytest.mark.nightly(job="packaging")
 def test_the_commands_of_the_readme_work_with_swift_6_2(tmp_path):
     system = FreshSystem(tmp_path, "sid", DEBIAN_SWIFT)
     system.run(OLDEST_SWIFT)

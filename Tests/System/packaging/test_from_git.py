@@ -20,7 +20,7 @@ PAGE = "docs/operations/install-from-git.md"
 EXAMPLE_URL = "https://example.com/raftd.git"
 
 
-@pytest.mark.nightly(job="from-git")
+@pytest.mark.nightly(job="packaging")
 @pytest.mark.own_build
 def test_the_installed_commit_runs_the_examples_of_the_readme(tmp_path):
     require_debian()

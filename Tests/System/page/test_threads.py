@@ -38,7 +38,7 @@ def write_threads(node: Node, layout: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "layout", ["mixed", *(pytest.param(each, marks=pytest.mark.nightly(job="langgraph-logs")) for each in LAYOUTS)]
+    "layout", ["mixed", *(pytest.param(each, marks=pytest.mark.nightly(job="frameworks")) for each in LAYOUTS)]
 )
 def test_threads_are_listed_read_and_searched(world: World, layout: str) -> None:
     filler = Filler(world.cluster.nodes[0])

@@ -13,7 +13,7 @@ from testbed.support.conda import require_conda
 from testbed.support.secure import secure_cluster
 from testbed.support.waiting import eventually
 
-pytestmark = pytest.mark.nightly(job="k6", short=True)
+pytestmark = pytest.mark.nightly(job="integrations", short=True)
 
 SCRIPT = REPOSITORY / "deploy/k6/load.js"
 THRESHOLDS_CROSSED = 99

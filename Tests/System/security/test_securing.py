@@ -25,7 +25,7 @@ RELOADED = "new connections use new certificates"
     ("seconds", "flags"),
     [
         pytest.param(3, PATIENT_FLAGS, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
-        pytest.param(20, [], id="full", marks=pytest.mark.nightly(job="close")),
+        pytest.param(20, [], id="full", marks=pytest.mark.nightly(job="faults")),
     ],
 )
 def test_a_cluster_is_secured_and_renews_its_secrets(programs, tmp_path, cleanup, seconds, flags):

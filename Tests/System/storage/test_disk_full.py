@@ -25,7 +25,7 @@ RESUME_SECONDS = 15.0
     ("seconds", "is_timed"),
     [
         pytest.param(5, False, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
-        pytest.param(10, True, id="full", marks=pytest.mark.nightly(job="disk-full")),
+        pytest.param(10, True, id="full", marks=pytest.mark.nightly(job="faults")),
     ],
 )
 def test_full_disks_lose_nothing_and_writes_resume(tmp_path, cleanup, seconds, is_timed):

@@ -47,7 +47,7 @@ def test_follow_succeeds_only_if_the_log_is_complete(node, raftctl, follow):
 
 @pytest.mark.parametrize(
     "fault",
-    [pytest.param("kill", marks=pytest.mark.extended), pytest.param("pause", marks=pytest.mark.nightly(job="streams"))],
+    [pytest.param("kill", marks=pytest.mark.extended), pytest.param("pause", marks=pytest.mark.nightly(job="faults"))],
 )
 def test_follow_fails_over(cluster, raftctl, follow, fault):
     """Each node fails in turn."""

@@ -11,7 +11,7 @@ from testbed.support.tokens import new_caller, require_tokens
 from testbed.support.waiting import eventually
 
 
-@pytest.mark.nightly(job="streams")
+@pytest.mark.nightly(job="faults")
 @pytest.mark.parametrize("role", ["leader", "follower"])
 def test_a_cut_off_node_ends_its_streams(cluster, read, role):
     leader, followers = roles(cluster)

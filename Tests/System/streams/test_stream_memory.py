@@ -25,7 +25,7 @@ ENTRIES = "/v1/sessions/large/entries"
 def sizes(small):
     forms = [
         pytest.param(small, marks=pytest.mark.extended),
-        pytest.param(FULL_SIZE, marks=pytest.mark.nightly(job="streams")),
+        pytest.param(FULL_SIZE, marks=pytest.mark.nightly(job="faults")),
     ]
     return pytest.mark.parametrize("count", forms)
 

@@ -1,6 +1,7 @@
 """scripts/test reports failures, and leaves nothing behind."""
 
 import os
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -66,8 +67,10 @@ def test_a_nightly_test_needs_a_job(tmp_path):
     assert status != 0 and "is in no job" in output
 
 
-def test_the_workflow_gets_the_jobs_of_tools_and_of_markers():
-    assert {"fuzz", "healing"} < set(output_of(REPOSITORY / "scripts/test", "--nightly", "--list").splitlines())
+def test_the_workflow_gets_the_jobs_that_the_manual_describes():
+    page = (REPOSITORY / "docs/internals/testing.md").read_text().partition("## Nightly jobs")[2]
+    jobs = output_of(REPOSITORY / "scripts/test", "--nightly", "--list").splitlines()
+    assert sorted(jobs) == sorted(re.findall(r"(?m)^\| `(\w+)` \|", page))
 
 
 def test_an_unknown_part_is_rejected():

@@ -8,7 +8,7 @@ from testbed.timings import HANG_SECONDS
 from .rolling import LAST_RELEASE, Plan
 
 
-@pytest.mark.nightly(job="release-upgrade", short=True)
+@pytest.mark.nightly(job="upgrades", short=True)
 @pytest.mark.parametrize("plan", [Plan(LAST_RELEASE, is_timed=False)], ids=["release"])
 def test_a_member_leaves_through_every_pair_of_releases(plan, old, programs, old_cluster):
     cluster = old_cluster()

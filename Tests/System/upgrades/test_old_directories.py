@@ -29,7 +29,7 @@ WITH_TAIL, BEHIND = 1, 2
 
 def tiered(cases, in_ci):
     """Each case waits 10 s for a comparison of the states."""
-    ci, nightly = [pytest.mark.extended, pytest.mark.ci], pytest.mark.nightly(job="old-directories")
+    ci, nightly = [pytest.mark.extended, pytest.mark.ci], pytest.mark.nightly(job="upgrades")
     return [pytest.param(*case, marks=ci if case in in_ci else nightly) for case in cases]
 
 

@@ -10,7 +10,7 @@ from testbed.timings import HANG_SECONDS
 from .rolling import LAST_RELEASE, NEWEST_FORMAT, Plan, add_job, wait_format
 
 pytestmark = [
-    pytest.mark.nightly(job="release-upgrade", short=True),
+    pytest.mark.nightly(job="upgrades", short=True),
     pytest.mark.parametrize("plan", [Plan(LAST_RELEASE, is_timed=False)], ids=["release"]),
 ]
 

@@ -41,10 +41,10 @@ pytestmark = pytest.mark.parametrize(
         pytest.param(
             Plan(LAST_RELEASE, is_timed=False),
             id="release",
-            marks=pytest.mark.nightly(job="release-upgrade", short=True),
+            marks=pytest.mark.nightly(job="upgrades", short=True),
         ),
-        pytest.param(Plan(LAST_RELEASE), id="full", marks=pytest.mark.nightly(job="release-upgrade")),
-        pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="large-upgrade")),
+        pytest.param(Plan(LAST_RELEASE), id="full", marks=pytest.mark.nightly(job="upgrades")),
+        pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="upgrades")),
     ],
 )
 

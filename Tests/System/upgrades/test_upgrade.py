@@ -30,15 +30,13 @@ pytestmark = pytest.mark.parametrize(
         pytest.param(
             Plan(LAST_RELEASE, is_timed=False),
             id="release",
-            marks=pytest.mark.nightly(job="release-upgrade", short=True),
+            marks=pytest.mark.nightly(job="upgrades", short=True),
         ),
         *(
-            pytest.param(
-                Plan(LAST_RELEASE, seed=seed), id=f"full-{seed}", marks=pytest.mark.nightly(job="release-upgrade")
-            )
+            pytest.param(Plan(LAST_RELEASE, seed=seed), id=f"full-{seed}", marks=pytest.mark.nightly(job="upgrades"))
             for seed in range(1, 6)
         ),
-        pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="large-upgrade")),
+        pytest.param(Plan(LAST_RELEASE, megabytes=1000), id="large", marks=pytest.mark.nightly(job="upgrades")),
     ],
 )
 

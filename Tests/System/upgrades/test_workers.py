@@ -17,7 +17,7 @@ from .rolling import HELD_FORMAT, LAST_RELEASE, NEWEST_FORMAT, Plan, hold, wait_
 PROGRAM = Path(__file__).with_name("queue_program.py")
 
 
-@pytest.mark.nightly(job="release-upgrade", short=True)
+@pytest.mark.nightly(job="upgrades", short=True)
 @pytest.mark.parametrize("plan", [Plan(LAST_RELEASE, is_timed=False)], ids=["release"])
 def test_new_workers_finish_the_jobs_of_old_ones(plan, programs, old_cluster, spawn, tmp_path):
     cluster = old_cluster()

@@ -10,7 +10,7 @@ from testbed.timings import HANG_SECONDS
 from .rolling import NEWEST_FORMAT, Plan, wait_format
 
 pytestmark = [
-    pytest.mark.nightly(job="wrong-upgrade"),
+    pytest.mark.nightly(job="upgrades"),
     pytest.mark.parametrize("plan", [Plan(release, is_timed=False) for release in ("0.3", "0.6")], ids=lambda p: p[0]),
 ]
 

@@ -27,7 +27,7 @@ def summarize(report: Path) -> list[str]:
 
 
 def _rerun(report: Path, case: ElementTree.Element) -> str:
-    tier, _, part = report.stem.partition("-")
+    tier, _, part = report.stem.partition(".")[0].partition("-")
     command = "scripts/test" if tier == "quick" else f"scripts/test --{tier}"
     if part == "swift":
         name = f"{case.get('classname', '').rpartition('.')[2]}/{re.escape(case.get('name', ''))}"

@@ -19,7 +19,7 @@ from .chat_driver import HANG_SECONDS, Tab, running, until
 HERE = Path(__file__).parent
 CONTEXT_TOKENS = 1024
 
-pytestmark = pytest.mark.nightly(job="real-model")
+pytestmark = pytest.mark.nightly(job="replies")
 
 
 def server_program() -> Path:

@@ -51,7 +51,7 @@ def test_a_reply_survives_ctrl_c_and_no_process_does(browser, tmp_path):
         (tmp_path / "output").unlink()
 
 
-@pytest.mark.nightly(job="tutorial")
+@pytest.mark.nightly(job="replies")
 def test_the_commands_work_with_only_the_wheels(browser, tmp_path, monkeypatch):
     subprocess.run([REPOSITORY / "scripts/package", "--only", "portable", "--output", tmp_path], check=True)
     shutil.copytree(EXAMPLE, tmp_path / "chat")

@@ -98,7 +98,7 @@ def stage(tmp_path):
 @pytest.mark.ci
 @pytest.mark.parametrize(
     "first, second, batch",
-    [("python", "javascript", 1000), pytest.param("javascript", "python", 1, marks=pytest.mark.nightly(job="streams"))],
+    [("python", "javascript", 1000), pytest.param("javascript", "python", 1, marks=pytest.mark.nightly(job="faults"))],
 )
 def test_every_reader_gets_every_token_once(stage, browser, first, second, batch):
     cluster, application = stage.cluster, stage.application
