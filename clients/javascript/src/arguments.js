@@ -221,7 +221,7 @@ export function checkRange(isValid, message) {
 
 /**
  * The revision that a write to a log requires.
- * @param {import("./session.js").Guard & { ifExists?: boolean }} options
+ * @param {import("./transport.js").Guard & { ifExists?: boolean }} options
  */
 export function guardOf(options) {
   if (options.ifExists && Number(options.ifRevision) === 0) {

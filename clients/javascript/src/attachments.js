@@ -4,12 +4,17 @@
 
 import { entryOf } from "./entries.js";
 import { Forbidden, InvalidRequest } from "./errors.js";
-import { ATTACHED, pointerLogOf } from "./reply-log.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").Request} Request */
 /** @typedef {import("./transport.js").Transport} Transport */
+
+/** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
+const ATTACHED = "/@raftd/";
+
+/** @param {string} conversation */
+export const pointerLogOf = (conversation) => `${conversation}${ATTACHED}replies`;
 
 const POINTER = pointerLogOf("");
 const PAUSED = `${ATTACHED}paused`;

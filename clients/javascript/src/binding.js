@@ -8,7 +8,7 @@ import { ifRevision, segment } from "./wire.js";
 
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./transport.js").Request} Request */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 
 const DEFAULT_TTL_SECONDS = 3600;
 

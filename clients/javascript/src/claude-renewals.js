@@ -1,6 +1,6 @@
 // Renews the TTLs of a held conversation and its subagents.
 
-import { warn } from "./runtime.js";
+import { warn } from "./warnings.js";
 
 const MAX_RENEWAL_SECONDS = 60;
 /**
@@ -61,7 +61,7 @@ export class Renewals {
     return this.#finishing;
   }
 
-  /** @param {import("./wire.js").Integer} [token] That of a lease that was just granted. */
+  /** @param {import("./json.js").Integer} [token] That of a lease that was just granted. */
   async #expiring(token) {
     const logs = [];
     for await (const { name, ttl, expiresIn } of this.#client._sessionDetails(this.#name, token)) {

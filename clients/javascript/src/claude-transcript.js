@@ -2,8 +2,8 @@
 
 import { Branches } from "./claude-branches.js";
 import { Conflict, NotFound } from "./errors.js";
+import { uniqueId } from "./ids.js";
 import { encode, isWellFormed, replaceValues } from "./json.js";
-import { uniqueId } from "./runtime.js";
 import { copyOf } from "./wire.js";
 
 /** @typedef {import("./claude-agent.js").SessionStoreEntry} SessionStoreEntry */
@@ -23,7 +23,7 @@ export class ClaudeTranscript {
   #key;
   #options;
   #branches;
-  /** @type {import("./wire.js").Integer} That of the last load or append; 0 before, or without a log. */
+  /** @type {import("./json.js").Integer} That of the last load or append; 0 before, or without a log. */
   #epoch = 0;
   /** @type {{ text: string, batchId: string } | undefined} The last append, if it failed. */
   #failed;

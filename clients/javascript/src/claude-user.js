@@ -79,7 +79,7 @@ export class UserData {
 
   /**
    * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
-   * @param {string} sessionId @param {string} title @param {import("./session.js").RetriedOptions} options
+   * @param {string} sessionId @param {string} title @param {import("./transport.js").RetriedOptions} options
    */
   async setTitle(sessionId, title, options = {}) {
     check("title", title, TEXT);
@@ -92,7 +92,7 @@ export class UserData {
 
   /**
    * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
-   * @param {import("./session.js").RetriedOptions} options
+   * @param {import("./transport.js").RetriedOptions} options
    */
   async delete(options = {}) {
     await this.#client.deleteSessions(this.#prefix, checkOptions("UserData.delete", options));

@@ -1,32 +1,31 @@
 // What can be asked of a cluster.
 
-import { check, CONDITIONS, OPERATIONS, OPTIONAL_PREFIX, PREFIX, TAG_FILTER } from "./arguments.js";
-import { hasAttachmentName, visibleLogs } from "./attachments.js";
+import { check, OPTIONAL_PREFIX, PREFIX, TAG_FILTER } from "./arguments.js";
+import { hasAttachmentName, pointerLogOf, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
+import { findKey, keyRequest, keyValueOf, lifetime } from "./keys.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
-import { checkCondition, checkOperation, checkOptions, rejectUnread, takeNoOptions } from "./options.js";
+import { checkOptions, rejectUnread, takeNoOptions } from "./options.js";
 import { purge } from "./purge.js";
 import { Queue } from "./queue.js";
 import { Replies } from "./reply.js";
-import { pointerLogOf } from "./reply-log.js";
 import { matchesOf, searchRequest } from "./search.js";
 import { Session } from "./session.js";
 import { infoOf } from "./summary.js";
+import { transact } from "./transactions.js";
 import { Transport } from "./transport.js";
-import { comparisonsOf, copyOf, ifRevision, keyValueOf, operationOf, segment } from "./wire.js";
+import { copyOf } from "./wire.js";
 
-const MAX_COMPARISONS = 128;
-
-/** @typedef {import("./wire.js").Integer} Integer */
-/** @typedef {import("./wire.js").KeyValue} KeyValue */
-/** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
+/** @typedef {import("./json.js").Integer} Integer */
+/** @typedef {import("./keys.js").KeyValue} KeyValue */
+/** @typedef {import("./keys.js").Value} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & import("./session.js").Guard} ConditionalOptions Compare-and-swap. */
-/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
-/** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
-/** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
+/** @typedef {import("./transport.js").ConditionalOptions} ConditionalOptions */
+/** @typedef {import("./keys.js").Lifetime} Lifetime */
+/** @typedef {import("./transactions.js").Condition} Condition */
+/** @typedef {import("./transactions.js").Operation} Operation */
 /** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 
 /** A client of a cluster. A call fails over to another node when one fails. All durations are in seconds. */
@@ -51,8 +50,7 @@ export class Client {
    */
   async get(key, options) {
     checkOptions("Client.get", options);
-    const request = keyRequest("GET", key, "bytes");
-    const answer = await this.#transport.find({ ...request, about: { kind: "key", name: key } }, options);
+    const answer = await findKey(this.#transport, key, options);
     return answer && keyValueOf({ key, value: answer.bytes, revision: answer.revision });
   }
 
@@ -122,33 +120,7 @@ export class Client {
    * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
    */
   async transaction(conditions, operations, options = {}) {
-    check("conditions", conditions, CONDITIONS);
-    check("operations", operations, OPERATIONS);
-    checkOptions("Client.transaction", options);
-    conditions.forEach(checkCondition);
-    [...operations, ...options.otherwise ?? []].forEach(checkOperation);
-    const compare = conditions.flatMap(comparisonsOf);
-    if (compare.length > MAX_COMPARISONS && conditions.length <= MAX_COMPARISONS) {
-      const problem = `the conditions need ${compare.length} comparisons, and the limit is ${MAX_COMPARISONS}`;
-      throw new RangeError(`${problem}. An entry needs two: pass { key, revision } instead`);
-    }
-    const json = { compare, then: operations.map(operationOf), else: (options.otherwise ?? []).map(operationOf) };
-    const expects = ["results", "succeeded", "revision"];
-    const request = {
-      subject: "transaction",
-      method: "POST",
-      path: "/v1/txn",
-      query: lifetime(options),
-      json,
-      expects,
-    };
-    const { succeeded, revision, results: documents } = (await this.#transport.write(request, options)).json;
-    const results = (succeeded ? json.then : json.else).map((operation, index) => {
-      const result = documents[index];
-      if (operation.get) return result.get && keyValueOf({ ...result.get, key: operation.get.key });
-      return Boolean(result.put?.created ?? result.delete.deleted);
-    });
-    return { succeeded, revision, results };
+    return await transact(this.#transport, conditions, operations, options);
   }
 
   /**
@@ -205,7 +177,7 @@ export class Client {
 
   /** @param {string} name */
   session(name) {
-    return new Session(this.#transport, name);
+    return new Session(this.#transport, name, Replies);
   }
 
   /**
@@ -262,7 +234,7 @@ export class Client {
 
   /**
    * Not part of the public API. For an adapter's prefix, under which the name alone identifies an attachment.
-   * @param {string} prefix @param {import("./wire.js").Integer} [token] That of a lease that was just granted.
+   * @param {string} prefix @param {import("./json.js").Integer} [token] That of a lease that was just granted.
    */
   async *_sessionDetails(prefix, token) {
     let after;
@@ -339,15 +311,6 @@ export class Client {
 
 takeNoOptions(Client, ["session", "heap", "queue"]);
 
-/**
- * @param {string} method @param {string} key @param {import("./responses.js").Expectation} expects
- * @param {Integer | "*"} [revision]
- */
-function keyRequest(method, key, expects, revision) {
-  const path = `/v1/kv/${segment(key)}`;
-  return { subject: `${method.toLowerCase()} ${key}`, method, path, expects, headers: ifRevision(revision) };
-}
-
 /** @param {string} kind @param {string} member Where a page has its items. @param {string} prefix */
 function listRequest(kind, member, prefix, query = {}) {
   check("prefix", prefix, OPTIONAL_PREFIX);
@@ -360,16 +323,11 @@ function detailsOf(members) {
   return { name: String(members.name), ...infoOf(members) };
 }
 
-/** @param {Lifetime} options */
-function lifetime({ ttl, endsWith }) {
-  return { ttl: ttl && Number(ttl), lease: typeof endsWith === "object" ? endsWith.claim : endsWith?.trim() };
-}
-
 /**
  * A token is the revision of its grant. A node's state at that revision has every write that was acknowledged before
  * the grant, so the call that acquired the lease needs no further round trip between the nodes.
  * @param {Transport} transport @param {import("./transport.js").Request} request
- * @param {import("./wire.js").Integer} [token]
+ * @param {import("./json.js").Integer} [token]
  */
 async function readAfterGrant(transport, request, token) {
   // Twice, since a follower applies the grant a moment after it has relayed the response.

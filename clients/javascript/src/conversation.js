@@ -9,7 +9,7 @@ import { sleep } from "./time.js";
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./entries.js").StateChange} StateChange */
 /** @typedef {import("./entries.js").Written} Written */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /**
  * @typedef {{ revision: Integer, epoch: Integer, nextIndex: number, state: Record<string, any> }} Head
  *   `revision` and `epoch` are 0 if the log does not exist.

@@ -1,9 +1,10 @@
 // Entries of session logs in requests and responses.
 
 import { encode, parseLeniently, stringify } from "./json.js";
-import { copyOf, operationOf } from "./wire.js";
+import { operationOf } from "./transactions.js";
+import { copyOf } from "./wire.js";
 
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /**
  * @typedef {{ index: number, code: string, inputHeap: string | null, outputHeap: string, outputFs: string | null,
  *   timestamp: Date, meta: Record<string, unknown> | null, id?: string, data?: any }} Entry A step, or a message, which

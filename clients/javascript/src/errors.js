@@ -1,5 +1,10 @@
 // What can go wrong. Each message says what happened, to what, and what to do.
 
+/**
+ * @typedef {{ nodeId: string, reason: string | null, leftovers: string[] }} PurgeMember `leftovers` are directories that
+ *   the operator must delete.
+ */
+
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
   /**
@@ -22,7 +27,7 @@ export class RaftdError extends Error {
 
 /** A condition was not met. Nothing was changed. */
 export class Conflict extends RaftdError {
-  /** @type {import("./wire.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
+  /** @type {import("./json.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
   revision;
 }
 /**
@@ -30,7 +35,7 @@ export class Conflict extends RaftdError {
  * and LogReset for which Python raises SessionChanged.
  */
 export class SessionChanged extends RaftdError {
-  /** @type {import("./wire.js").Integer} The log's current revision; 0: no log. */
+  /** @type {import("./json.js").Integer} The log's current revision; 0: no log. */
   revision = 0;
 
   /** @param {any} error */
@@ -66,7 +71,7 @@ export class SourceChanged extends RaftdError {}
 export class AbortError extends RaftdError {}
 /** The changes that a feed requested have been compacted. */
 export class Compacted extends RaftdError {
-  /** @type {import("./wire.js").Integer} Read the current state, then watch from this revision. */
+  /** @type {import("./json.js").Integer} Read the current state, then watch from this revision. */
   revision = 0;
 }
 /** Someone other than its writer closed the log, so the reply is not complete. */
@@ -111,7 +116,7 @@ export class LogTrimmed extends RaftdError {
 export class OutcomeErased extends RaftdError {}
 /** Some members have not erased the deleted data yet. */
 export class PurgeIncomplete extends RaftdError {
-  /** @type {import("./purge.js").PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
+  /** @type {PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
   members = [];
 }
 

@@ -2,13 +2,19 @@
 
 import { onAbort } from "./time.js";
 
+/**
+ * @typedef {object} Stream
+ * @property {(seconds: number) => Promise<Uint8Array | undefined>} read Undefined once it ends, breaks or is silent.
+ * @property {(hasFailed: boolean) => void} close After a failure other nodes are asked first.
+ */
+
 /** raftd sends something every ten seconds. */
 const SILENCE_SECONDS = 15;
 export const RECONNECT_PAUSE_SECONDS = 0.05;
 
 /**
  * The complete events of a stream, until it ends, breaks or is silent. Closes the stream.
- * @param {import("./transport.js").Stream | undefined} stream @param {AbortSignal} [signal] That of the stream's request.
+ * @param {Stream | undefined} stream @param {AbortSignal} [signal] That of the stream's request.
  * @returns {AsyncGenerator<Record<string, string>, void>}
  */
 export async function* eventsOf(stream, signal) {

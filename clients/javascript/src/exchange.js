@@ -12,6 +12,12 @@ import { Answer } from "./wire.js";
 
 /** @typedef {import("./transport.js").Request} Request */
 /** @typedef {{ token?: import("./transport.js").ClientOptions["token"], authority?: string }} Credentials */
+/** @typedef {{ onProgress(): void, slot: import("./pool.js").Slot }} Observer */
+/**
+ * @typedef {{ whole: Uint8Array | Blob, pieces(observer: Observer): AsyncIterable<Uint8Array>, failure: unknown,
+ *   finishReference(observer: Observer): Promise<void>, isWaitingForSource: boolean,
+ *   wasSentWhole: boolean }} StreamedBody A body that each attempt reads again, such as the upload of a heap.
+ */
 
 const RETRIED = [408, 429, 500, 502, 503, 504];
 /** Of those, the ones with which raftd says that nothing was changed. */

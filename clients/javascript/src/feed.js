@@ -3,18 +3,18 @@
 import { entryOf } from "./entries.js";
 import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
+import { keyOf, keyValueOf } from "./keys.js";
 import { takeNoOptions } from "./options.js";
 import { forwardAbort, sleep } from "./time.js";
-import { keyOf, keyValueOf } from "./wire.js";
 
-/** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` resumes after it. */
+/** @typedef {{ id: string, revision: import("./json.js").Integer }} Place A feed with `after: id` resumes after it. */
 /**
- * @typedef {Place & ({ type: "put" } & import("./wire.js").KeyValue
+ * @typedef {Place & ({ type: "put" } & import("./keys.js").KeyValue
  *   | { type: "delete", key: string, expired: boolean })} KeyChange
  * @typedef {KeyChange | Place & (
  *   | { type: "session_append", session: string, index: number, entry: import("./entries.js").Entry | null }
  *   | { type: "session_extend", session: string, firstIndex: number, nextIndex: number }
- *   | { type: "session_fork", session: string, forkedFrom: import("./session.js").Origin }
+ *   | { type: "session_fork", session: string, forkedFrom: import("./summary.js").Origin }
  *   | { type: "session_trim", session: string, firstIndex: number }
  *   | { type: "session_truncate", session: string, nextIndex: number }
  *   | { type: "session_update", session: string }
@@ -22,7 +22,7 @@ import { keyOf, keyValueOf } from "./wire.js";
  *   | { type: "heap_tags", heap: string, tags: Record<string, string> | null }
  *   | { type: "heap_write", heap: string, size: number }
  *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if since removed or changed.
- * @typedef {{ fromRevision?: import("./wire.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
+ * @typedef {{ fromRevision?: import("./json.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
  */
 
 /** @type {import("./transport.js").Request} */

@@ -20,7 +20,7 @@ import { segment } from "./wire.js";
  * @property {number} [wait] Seconds to wait for the log to appear, and for a lost writer's successor.
  * @property {AbortSignal} [signal]
  */
-/** @typedef {{ offset?: string, start_after?: number, epoch?: import("./wire.js").Integer }} Position */
+/** @typedef {{ offset?: string, start_after?: number, epoch?: import("./json.js").Integer }} Position */
 
 /** @type {Record<string, number | undefined>} After any other `failed` event, a new request decides. */
 const FINAL_STATUSES = { not_found: 404, writer_lost: 409, log_reset: 410, log_trimmed: 410 };
@@ -37,7 +37,7 @@ const START = [
  * After a `break` or an error, the next loop resumes where the last one stopped.
  */
 export class Follower {
-  /** @type {import("./session.js").Closure | null} How the log was closed, once a loop has reached its end. */
+  /** @type {import("./summary.js").Closure | null} How the log was closed, once a loop has reached its end. */
   closed = null;
   #transport;
   /** @type {import("./transport.js").Request} */

@@ -11,10 +11,10 @@ import { fromBase64, ifRevision, segment, toHex } from "./wire.js";
 
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {import("./client.js").ConditionalOptions} ConditionalOptions */
+/** @typedef {import("./transport.js").ConditionalOptions} ConditionalOptions */
 /** @typedef {CallOptions & { start?: number, end?: number }} RangeOptions As for `slice`: without the byte at `end`. */
 /** @typedef {Record<string, string>} Tags */
-/** @typedef {{ revision: import("./wire.js").Integer, size: number, digest: string | null }} Contents */
+/** @typedef {{ revision: import("./json.js").Integer, size: number, digest: string | null }} Contents */
 /** @typedef {Contents & { heap: string, type: string | null }} HeapInfo */
 
 /** A smaller upload is an ordinary call, so it does not queue behind long transfers. */

@@ -4,7 +4,7 @@
 import { PAGE_ENTRIES, readTail } from "./conversation.js";
 import { encode } from "./json.js";
 
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /** @typedef {import("./conversation.js").ReadPage} ReadPage */
 /** @typedef {{ head: import("./conversation.js").Head, entries: any[] }} Loaded */
 /** @typedef {{ entries: any[], size: number, epoch: Integer }} Cached */
@@ -13,7 +13,20 @@ import { encode } from "./json.js";
 const MIN_SIZE = 16 * 1024;
 const MAX_TOTAL_SIZE = 32 * 1024 * 1024;
 
-export class Histories {
+/** @type {WeakMap<object, Histories>} */
+const byTransport = new WeakMap();
+
+/**
+ * The cache that all sessions of a client share.
+ * @param {import("./transport.js").Transport} transport
+ */
+export function historiesOf(transport) {
+  const histories = byTransport.get(transport) ?? new Histories();
+  byTransport.set(transport, histories);
+  return histories;
+}
+
+class Histories {
   /** @type {Map<string, Cached>} The most recently loaded one is last. */
   #cached = new Map();
   #size = 0;

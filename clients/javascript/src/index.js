@@ -6,7 +6,8 @@ export { Feed } from "./feed.js";
 export { Follower } from "./follower.js";
 export { Heap } from "./heap.js";
 export { Lease } from "./lease.js";
-export { FailedJob, NewJob, Queue } from "./queue.js";
+export { NewJob } from "./new-job.js";
+export { FailedJob, Queue } from "./queue.js";
 export { Job } from "./queue-attempt.js";
 export { Replies, Reply } from "./reply.js";
 export { Session } from "./session.js";
@@ -21,6 +22,6 @@ export { Writer } from "./writer.js";
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./entries.js").Written} Written */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
 /** @typedef {import("./transport.js").ClientOptions} ClientOptions */

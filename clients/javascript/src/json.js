@@ -1,5 +1,7 @@
 // JSON beyond what `JSON.parse` and `JSON.stringify` preserve: large integers, NaN and Infinity.
 
+/** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
+
 /** The server's limit for the nesting within `data`. */
 const MAX_DEPTH = 48;
 /** Objects whose contents `JSON.stringify` drops or garbles. */

@@ -4,13 +4,13 @@ import { check, JSON_SECONDS } from "./arguments.js";
 import { mayBlock } from "./blocking-http.js";
 import { LOCK } from "./calls.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError, Unavailable } from "./errors.js";
+import { uniqueId } from "./ids.js";
 import { checkOptions, takeNoOptions } from "./options.js";
-import { uniqueId } from "./runtime.js";
 import { Deadline, forwardAbort, onAbort, sleep, Ticker } from "./time.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").Transport} Transport */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /** @typedef {{ lease: string, owner: string, value: string, token: Integer, ttl: number }} Holder */
 /** @typedef {{ wait?: number, signal?: AbortSignal }} Waiting */
 /** @typedef {Waiting & { owner?: string, ttl?: number, value?: string, releaseOn?: AbortSignal }} Terms */

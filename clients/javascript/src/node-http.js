@@ -1,12 +1,14 @@
 // Requests through `node:http`.
 
-import { THIS_MACHINE } from "./nodes.js";
-import { nodeModule, streamOf } from "./runtime.js";
+import { globalProcess, nodeModule, streamOf } from "./runtime.js";
 
-/** @typedef {import("./wire.js").ResponseHead & ResponseBody} HttpResponse */
+/** @typedef {{ status: number, headers: Pick<Headers, "get"> }} ResponseHead */
+/** @typedef {ResponseHead & ResponseBody} HttpResponse */
 /** @typedef {{ body: ReadableStream<Uint8Array> | null, arrayBuffer(): Promise<ArrayBuffer> }} ResponseBody */
 
-const { node, undici, bun, deno } = /** @type {any} */ (globalThis).process?.versions ?? {};
+export const THIS_MACHINE = ["localhost", "127.0.0.1", "[::1]"];
+
+const { node, undici, bun, deno } = globalProcess?.versions ?? {};
 /**
  * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.
  * Other runtimes have a native `fetch`.

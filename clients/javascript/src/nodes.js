@@ -1,11 +1,11 @@
 // Which node is asked next, and when.
 
+import { THIS_MACHINE } from "./node-http.js";
 import { addressOf } from "./settings.js";
 
 const FIRST_PAUSE_SECONDS = 0.05;
 const LONGEST_PAUSE_SECONDS = 1;
 const WRONG_ADDRESS_PAUSE_SECONDS = 30;
-export const THIS_MACHINE = ["localhost", "127.0.0.1", "[::1]"];
 
 /** A node that has failed gets a pause, which grows from failure to failure. */
 export class ClusterNode {

@@ -101,21 +101,13 @@ function adviceFor(name, { names, isWrite, advice }) {
 
 /**
  * Checks the members of one operation of a transaction, or of a log write's `keys`.
- * @param {import("./client.js").Operation} operation
+ * @param {object} operation
  */
 export function checkOperation(operation) {
   const names = "put" in operation ? ["put", "value"] : "get" in operation ? ["get"] : ["delete"];
   const advice = "use the conditions of the whole write, such as a transaction's { key, revision }";
   const call = { names, isWrite: true, neverCreates: names[0] !== "put", advice };
   rejectUnread(`the operation { ${names[0]} }`, operation, call);
-}
-
-/** @param {import("./client.js").Condition} condition */
-export function checkCondition(condition) {
-  // An entry from `get` also has its value as `text`.
-  const names = ["key", "exists", "revision", ..."value" in condition ? ["value", "text"] : ["value_base64"]];
-  const advice = "use { key, exists }, { key, revision } or { key, value }";
-  rejectUnread("a transaction's condition", condition, { names, isWrite: true, advice });
 }
 
 /**

@@ -1,6 +1,6 @@
 // Messages that wait for a job to pass them to the agent framework. The layout is that of Python's `_pending.py`.
 
-import { uniqueId } from "./runtime.js";
+import { uniqueId } from "./ids.js";
 
 const POINTER_TTL = 86400;
 

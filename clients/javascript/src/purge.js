@@ -4,10 +4,7 @@ import { PurgeIncomplete, Unavailable } from "./errors.js";
 import { checkOptions } from "./options.js";
 import { Deadline, sleep } from "./time.js";
 
-/**
- * @typedef {{ nodeId: string, reason: string | null, leftovers: string[] }} PurgeMember `leftovers` are directories that
- *   the operator must delete.
- */
+/** @typedef {import("./errors.js").PurgeMember} PurgeMember */
 
 const POLL_SECONDS = 0.5;
 const PURGE = { subject: "purge", path: "/v1/purge" };

@@ -4,8 +4,8 @@ import { LeaseLost, ReplyEnded, ReplyError, RetryAfter, Unavailable } from "./er
 import { Lease } from "./lease.js";
 import { publicReason } from "./reply-log.js";
 import { QueuedReply } from "./reply-queue.js";
-import { textOfError, warn } from "./runtime.js";
 import { LONGEST_TIMER_SECONDS } from "./time.js";
+import { textOfError, warn } from "./warnings.js";
 
 /** @typedef {{ result: string, reason?: string, delay?: number, publicReason?: string }} JobOutcome */
 

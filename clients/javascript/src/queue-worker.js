@@ -6,8 +6,8 @@ import { tickOf } from "./lease.js";
 import { Attempt, CLEANUP_SECONDS, POSTPONED, RELEASE } from "./queue-attempt.js";
 import { Renewals } from "./queue-leases.js";
 import { QueuedReply } from "./reply-queue.js";
-import { warn } from "./runtime.js";
 import { Deadline, forwardAbort, sleep, soon } from "./time.js";
+import { warn } from "./warnings.js";
 import { jsonBody } from "./wire.js";
 
 /** @typedef {import("./queue-attempt.js").JobOutcome} JobOutcome */

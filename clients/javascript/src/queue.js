@@ -2,16 +2,17 @@
 
 import { check, checkRange, FUNCTION, STRING } from "./arguments.js";
 import { Conflict } from "./errors.js";
-import { encode, isJson, isWellFormed, stringify } from "./json.js";
+import { processName, uniqueId } from "./ids.js";
+import { stringify } from "./json.js";
+import { fits, NewJob } from "./new-job.js";
 import { checkOptions, takeNoOptions } from "./options.js";
 import { Worker } from "./queue-worker.js";
 import { QueuedReply } from "./reply-queue.js";
-import { processName, uniqueId } from "./runtime.js";
 import { Deadline, sleep } from "./time.js";
-import { copyOf, ifRevision, jsonBody, segment } from "./wire.js";
+import { ifRevision, jsonBody, segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** @typedef {{ id?: string, delay?: number }} NewJobOptions */
+/** @typedef {import("./new-job.js").NewJobOptions} NewJobOptions */
 /**
  * @typedef {object} WorkOptions
  * @property {number} [concurrency] 16 by default.
@@ -29,34 +30,6 @@ import { copyOf, ifRevision, jsonBody, segment } from "./wire.js";
  */
 
 const DEFAULTS = { concurrency: 16, attempts: 10, timeout: Infinity, leaseTtl: 10, backoff: 1, grace: 8 };
-
-/** @param {string} text @param {number} bytes */
-const fits = (text, bytes) => text !== "" && copyOf(text).length <= bytes && isWellFormed(text);
-
-/** What `Queue.job` returns. Pass it as the option `job` of a reply's `start`. */
-export class NewJob {
-  /** @param {string} queue @param {unknown} data @param {NewJobOptions} options */
-  constructor(queue, data, { id, delay = 0 }) {
-    const { text, isStrict } = encode(data);
-    checkRange(id === undefined || fits(id, 512), "the id of a job must have 1 to 512 bytes of well-formed Unicode");
-    checkRange(isStrict || isJson(text), "the data of a job must be JSON, which has no NaN or Infinity");
-    checkRange(fits(text, 1 << 20), "the data of a job exceeds 1 MiB. Store it in a heap, and pass its name.");
-    this._queue = queue;
-    this._id = id;
-    this._text = text;
-    this._delay = delay;
-  }
-
-  /** @param {string} id @param {object} reply Its link, as in docs/reference/jobs.md. */
-  _writes(id, reply) {
-    const due = String(Math.round(Date.now() * 1000 + this._delay * 1e6)).padStart(16, "0");
-    return [
-      { put: `queues/${this._queue}/jobs/${id}`, value: `{"data":${this._text},"reply":${stringify(reply)}}` },
-      { put: `queues/${this._queue}/live/${this._delay ? "delayed" : "ready"}/${due}/${id}`, value: "{}" },
-      { delete: `queues/${this._queue}/failed/${id}` },
-    ];
-  }
-}
 
 /** A job that was set aside. It stays until it is retried, deleted, or replaced by a new job with its id. */
 export class FailedJob {
@@ -104,7 +77,7 @@ export class Queue {
    * Queues a job with JSON `data`, which is due after `delay`. `id` is random by default. Returns false, and stores
    * nothing, if a job with this id is waiting, delayed or running. With `replace` it takes that job's place, and starts
    * only after a running attempt has ended. So a job can schedule its own next run.
-   * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./session.js").RetriedOptions} [options]
+   * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./transport.js").RetriedOptions} [options]
    */
   async add(data, options) {
     const { id, delay, replace, ...terms } = checkOptions("Queue.add", options);

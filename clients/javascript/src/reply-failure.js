@@ -1,14 +1,16 @@
 // Decides whether a failed reply may open again. The record of a failure is that of Python's `reply_failure.py`.
 
+import { pointerLogOf } from "./attachments.js";
 import { stringify } from "./json.js";
-import { pointerLogOf, pointerOf } from "./reply-log.js";
+import { findKey } from "./keys.js";
+import { pointerOf } from "./reply-log.js";
 import { outcomeOf } from "./reply-outcomes.js";
 import { infoOf } from "./summary.js";
 
 /** @typedef {import("./entries.js").Entry} Entry */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 
 const RECORD_TTL = 30 * 86400;
 /** More than the reply itself and the records of an adapter. */
@@ -104,7 +106,8 @@ export class Failure {
    * @param {SessionInfo | null} failed @returns {Promise<Integer>}
    */
   async #since(failed) {
-    return (failed ?? await this.#reply.findKey(`queues/${this.#job.queue}/jobs/${this.#job.id}`))?.revision ?? 0;
+    const key = `queues/${this.#job.queue}/jobs/${this.#job.id}`;
+    return (failed ?? await findKey(this.#transport, key))?.revision ?? 0;
   }
 
   /** @param {Integer} since @returns {Promise<SessionInfo[]>} */

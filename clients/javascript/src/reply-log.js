@@ -4,9 +4,11 @@
 // that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that
 // log is closed or gone. If a reply waits for this one, the same write moves the pointer to it.
 
+import { pointerLogOf } from "./attachments.js";
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { encodeEntry } from "./entries.js";
 import { Forbidden, InvalidRequest, LogClosed, LogHasWriter, ReplyError } from "./errors.js";
+import { findKey } from "./keys.js";
 import { nextHolder } from "./lease.js";
 import { partialEntry, settling, waitingCount, waitingOf } from "./pending.js";
 import { closeReason, isUnattended, messageOf, outcomeOf, timeoutOf } from "./reply-outcomes.js";
@@ -16,12 +18,10 @@ import { segment } from "./wire.js";
 /** @typedef {{ status: ReplyStatus, reason: string | null }} Outcome */
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./session.js").Session} Session */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 
-/** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
-export const ATTACHED = "/@raftd/";
 export const OVERDUE = "no job has worked on it";
 
 export class ReplyLog {
@@ -94,19 +94,13 @@ export class ReplyLog {
   async hasQueuedJob(info) {
     const job = info.state?.job;
     if (!job) return false;
-    const find = (/** @type {string} */ kind) => this.findKey(`queues/${job.queue}/${kind}/${job.id}`);
+    const find = (/** @type {string} */ kind) => findKey(this.#transport, `queues/${job.queue}/${kind}/${job.id}`);
     try {
       return Boolean(await find("jobs")) && !await find("failed");
     } catch (error) {
       if (error instanceof Forbidden) return true;
       throw error;
     }
-  }
-
-  /** @param {string} name */
-  findKey(name) {
-    const request = { subject: `get ${name}`, path: `/v1/kv/${segment(name)}` };
-    return this.#transport.find({ ...request, expects: "bytes", about: { kind: "key", name } });
   }
 
   /**
@@ -228,9 +222,6 @@ export class ReplyLog {
     return this.chat.read({ last: 1 });
   }
 }
-
-/** @param {string} conversation */
-export const pointerLogOf = (conversation) => `${conversation}${ATTACHED}replies`;
 
 /** @param {Record<string, any> | null | undefined} state @returns {string | undefined} */
 export const pointerOf = (state) => typeof state?.reply === "string" ? state.reply : undefined;

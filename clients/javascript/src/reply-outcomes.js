@@ -4,7 +4,7 @@ import { ReplyEnded } from "./errors.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
 /** @typedef {import("./reply-log.js").ReplyStatus} ReplyStatus */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 
 export const MESSAGE_ID = "message";
 const MAX_REASON_BYTES = 512;

@@ -1,9 +1,10 @@
 // What a queue does to the reply of a job.
 
+import { pointerLogOf } from "./attachments.js";
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { Conflict, Forbidden, InvalidRequest, RaftdError, ReplyError } from "./errors.js";
 import { Failure } from "./reply-failure.js";
-import { pointerLogOf, ReplyLog } from "./reply-log.js";
+import { ReplyLog } from "./reply-log.js";
 import { closeReason, endedError, outcomeOf } from "./reply-outcomes.js";
 import { QUEUED_TTL, Start } from "./reply-start.js";
 import { Replies } from "./reply.js";
@@ -26,7 +27,7 @@ export class QueuedReply {
    */
   constructor(transport, queue, job) {
     const { conversation, id, framework } = job.reply;
-    const chat = new Session(transport, framework ? pointerLogOf(conversation) : conversation);
+    const chat = new Session(transport, framework ? pointerLogOf(conversation) : conversation, Replies);
     this.#job = { queue, id: job.id };
     this.#replies = new Replies(transport, chat, conversation);
     this.#reply = new ReplyLog(transport, chat, conversation, id);

@@ -10,9 +10,9 @@ import { closeReason } from "./reply-outcomes.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./reply-log.js").ReplyLog} ReplyLog */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /** @typedef {import("./conversation.js").Head} Head */
 /** @typedef {import("./reply.js").Question} Question */
 /** @typedef {import("./transport.js").Claim} Claim */
@@ -34,7 +34,7 @@ export class Start {
 
   /**
    * @param {Question} question @param {Record<string, unknown>} state @param {number} ttl
-   * @param {Integer | "*" | undefined} guard @param {import("./queue.js").NewJob | null} [job]
+   * @param {Integer | "*" | undefined} guard @param {import("./new-job.js").NewJob | null} [job]
    */
   async run(question, state, ttl, guard, job) {
     /** @type {import("./entries.js").Changes} */

@@ -17,8 +17,8 @@ import { forwardAbort } from "./time.js";
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
 /** @typedef {import("./entries.js").Changes & { append?: (import("./entries.js").NewEntry | object)[] }} Question */
 /**
- * @typedef {Question & import("./session.js").Guard & { ifExists?: boolean, keepPartial?: boolean, timeout?: number,
- *   logTtl?: number, job?: import("./queue.js").NewJob | null }} StartOptions
+ * @typedef {Question & import("./transport.js").Guard & { ifExists?: boolean, keepPartial?: boolean, timeout?: number,
+ *   logTtl?: number, job?: import("./new-job.js").NewJob | null }} StartOptions
  */
 /**
  * @typedef {object} JobOptions
@@ -41,7 +41,7 @@ export class Reply {
   #transport;
   /** @type {Pieces | undefined} */
   #openPieces;
-  /** @type {[string, import("./wire.js").Integer][]} */
+  /** @type {[string, import("./json.js").Integer][]} */
   #fenced = [];
   /**
    * Set it in the job to store this instead of an assistant's message with the text.

@@ -16,9 +16,9 @@ import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversat
 import { encodeAll, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
 import { Follower } from "./follower.js";
+import { historiesOf } from "./history.js";
 import { parse } from "./json.js";
 import { checkOptions, takeNoOptions } from "./options.js";
-import { Replies } from "./reply.js";
 import { writeAnySize } from "./staging.js";
 import { infoOf } from "./summary.js";
 import { ifRevision, segment } from "./wire.js";
@@ -27,16 +27,12 @@ import { runWriter } from "./writer.js";
 /** @typedef {import("./entries.js").Changes} Changes */
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
+/** @typedef {import("./transport.js").Guard} Guard */
+/** @typedef {import("./transport.js").RetriedOptions} RetriedOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {import("./wire.js").Integer} Integer */
-/** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
-/**
- * @typedef {{ ifRevision?: Integer | "*", expectedRevision?: Integer }} Guard Conflict unless the target is at
- *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
- */
-/** @typedef {{ reason: string | null, stopped: boolean }} Closure */
-/** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
+/** @typedef {import("./json.js").Integer} Integer */
 /**
  * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
  *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
@@ -46,24 +42,23 @@ import { runWriter } from "./writer.js";
  * @typedef {import("./conversation.js").Head & { entries: Entry[], storeRevision: Integer | null }} Transcript A feed
  *   from `storeRevision` plus one has every later change.
  */
-/**
- * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
- *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
- *   state: Record<string, any> | null, closed: Closure | null,
- *   writer: { token: Integer, lost: boolean } | null, size: number | null }} SessionInfo
- */
 
 const ROLES = ["assistant", "developer", "system", "tool", "user"];
 
 /** The log of one session. */
 export class Session {
   #transport;
+  #Replies;
   /** @type {Deduplicator} */
   #deduplicator;
 
-  /** @param {import("./transport.js").Transport} transport @param {string} name */
-  constructor(transport, name) {
+  /**
+   * @param {import("./transport.js").Transport} transport @param {string} name
+   * @param {typeof import("./reply.js").Replies} Replies It is passed in, because replies are built on logs.
+   */
+  constructor(transport, name, Replies) {
     this.#transport = transport;
+    this.#Replies = Replies;
     this.name = name;
     this.#deduplicator = new Deduplicator(
       name,
@@ -190,7 +185,7 @@ export class Session {
 
   /** For adapters: like `read`, but the client caches the entries. */
   async _load() {
-    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query));
+    const load = () => historiesOf(this.#transport).load(this.name, (query) => this.#page(query));
     const { head, entries } = await retryOnMismatch(load);
     this.#deduplicator.remember(head, entries);
     return { ...head, entries: entries.map(entryOf) };
@@ -201,7 +196,7 @@ export class Session {
    * @param {string} id @returns {import("./reply.js").Reply}
    */
   reply(id) {
-    return new Replies(this.#transport, this, this.name).reply(id);
+    return new this.#Replies(this.#transport, this, this.name).reply(id);
   }
 
   /**
@@ -209,7 +204,7 @@ export class Session {
    * @returns {Promise<import("./reply.js").Reply | null>}
    */
   currentReply() {
-    return new Replies(this.#transport, this, this.name).currentReply();
+    return new this.#Replies(this.#transport, this, this.name).currentReply();
   }
 
   /**
@@ -217,7 +212,7 @@ export class Session {
    * @param {string} name @returns {Session}
    */
   _sibling(name) {
-    return new Session(this.#transport, name);
+    return new Session(this.#transport, name, this.#Replies);
   }
 
   /**
@@ -372,7 +367,7 @@ export class Session {
     checkOptions("Session.fork", options);
     const request = { ...this.#request("fork", "POST", ["outcome"], "/fork"), json: { to, through: options.through } };
     const { outcome } = (await this.#transport.write(request, options)).json;
-    if (outcome === "forked") return new Session(this.#transport, to);
+    if (outcome === "forked") return this._sibling(to);
     if (outcome === "target_exists") {
       throw new Conflict(`${request.subject}: ${to} already exists. Choose another name.`);
     }

@@ -3,13 +3,13 @@
 import { retryOnMismatch } from "./conversation.js";
 import { writeBody } from "./entries.js";
 import { Conflict, InvalidRequest } from "./errors.js";
-import { uniqueId } from "./runtime.js";
+import { uniqueId } from "./ids.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./entries.js").Written} Written */
 /** @typedef {import("./transport.js").Transport} Transport */
-/** @typedef {import("./session.js").RetriedOptions & import("./session.js").Guard & { truncate?: number }} Options */
+/** @typedef {import("./transport.js").RetriedOptions & import("./transport.js").Guard & { truncate?: number }} Options */
 
 const MAX_ENTRIES = 1000;
 /** Of a part with more than one entry, in UTF-16 code units. */

@@ -2,7 +2,17 @@
 
 import { dateOf } from "./entries.js";
 
-/** @param {any} members @returns {import("./session.js").SessionInfo} */
+/** @typedef {import("./json.js").Integer} Integer */
+/** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
+/** @typedef {{ reason: string | null, stopped: boolean }} Closure */
+/**
+ * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
+ *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
+ *   state: Record<string, any> | null, closed: Closure | null,
+ *   writer: { token: Integer, lost: boolean } | null, size: number | null }} SessionInfo
+ */
+
+/** @param {any} members @returns {SessionInfo} */
 export function infoOf(members) {
   return {
     firstIndex: members.first_index,

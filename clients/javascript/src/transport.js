@@ -4,17 +4,18 @@ import { Misdirected } from "./addresses.js";
 import { check, SECONDS, typeName } from "./arguments.js";
 import { AbortError, SourceChanged, Unavailable, WrongAddress } from "./errors.js";
 import { Exchange, isRetried } from "./exchange.js";
-import { Histories } from "./history.js";
+import { uniqueId } from "./ids.js";
 import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
 import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
-import { uniqueId, warn } from "./runtime.js";
 import { authorityOf } from "./settings.js";
 import { Surveyor } from "./survey.js";
 import { Deadline, sleep, Ticker } from "./time.js";
+import { warn } from "./warnings.js";
 import { Answer, copyOf, query } from "./wire.js";
 
+/** @typedef {import("./json.js").Integer} Integer */
 /** @typedef {string | Uint8Array} Text A string, or the bytes of a file in UTF-8 or UTF-16. */
 /**
  * @typedef {object} ClientOptions
@@ -26,6 +27,12 @@ import { Answer, copyOf, query } from "./wire.js";
 /** @typedef {{ signal?: AbortSignal }} CallOptions */
 /** @typedef {{ _guard(write: (headers: Record<string, string>) => Promise<Answer>): Promise<Answer> }} Claim */
 /** @typedef {CallOptions & { lease?: Claim | string, idempotencyKey?: string }} WriteOptions */
+/** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
+/**
+ * @typedef {{ ifRevision?: Integer | "*", expectedRevision?: Integer }} Guard Conflict unless the target is at
+ *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
+ */
+/** @typedef {WriteOptions & Guard} ConditionalOptions Compare-and-swap. */
 /**
  * @typedef {object} Request
  * @property {string} subject What it does to what, for messages.
@@ -38,7 +45,7 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {Record<string, string>} [headers]
  * @property {unknown} [json] Only for `write`.
  * @property {Uint8Array} [body]
- * @property {import("./upload.js").Upload} [upload]
+ * @property {import("./exchange.js").StreamedBody} [upload]
  * @property {(answer: Answer) => boolean} [accepts] Whether a refusal is a result.
  * @property {number} [wait] The seconds that a node may take on purpose.
  * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
@@ -46,11 +53,6 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
  * @property {boolean} [isBlocking] Each attempt blocks this thread, and so needs no turn of the event loop.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
- */
-/**
- * @typedef {object} Stream
- * @property {(seconds: number) => Promise<Uint8Array | undefined>} read Undefined once it ends, breaks or is silent.
- * @property {(hasFailed: boolean) => void} close After a failure other nodes are asked first.
  */
 /** @typedef {import("./nodes.js").ClusterNode} ClusterNode */
 /** @typedef {{ outcomeUnknown: boolean, reason: string, refusal?: Error }} Failure Without a refusal: out of time. */
@@ -67,7 +69,6 @@ export class Transport {
   #credentials;
   #surveyor;
   pool = new Pool();
-  histories = new Histories();
 
   /** @param {unknown[]} addresses @param {ClientOptions} options */
   constructor(addresses, { token, authority, timeout = 10 }) {

@@ -9,7 +9,7 @@ import { isBinary } from "./wire.js";
 
 /** @typedef {import("./source.js").Readable} Readable */
 /** @typedef {import("./source.js").Piece | Blob | (() => Readable | Promise<Readable>)} Source */
-/** @typedef {{ onProgress(): void, slot: import("./pool.js").Slot }} Observer */
+/** @typedef {import("./exchange.js").Observer} Observer */
 
 const LONGEST_STORING_SECONDS = 30;
 const SLOWEST_BYTES_A_SECOND = 100_000;

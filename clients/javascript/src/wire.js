@@ -3,11 +3,9 @@
 import { typeName } from "./arguments.js";
 import { parse } from "./json.js";
 
-/** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
-/** @typedef {{ key: string, value: Uint8Array, readonly text: string, revision: Integer }} KeyValue */
-/** @typedef {{ status: number, headers: Pick<Headers, "get"> }} ResponseHead */
+/** @typedef {import("./json.js").Integer} Integer */
 
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+export const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
  * A name as one part of a path.
@@ -86,56 +84,15 @@ export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).pa
 /** @param {string} text */
 export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 
-/**
- * A value in a JSON object.
- * @param {string | ArrayBufferView | ArrayBuffer} value
- */
-function valueMembers(value) {
-  if (typeof value === "string") return { value };
-  return { value_base64: btoa(Array.from(copyOf(value), (byte) => String.fromCharCode(byte)).join("")) };
-}
-
-/**
- * The server takes one test in each comparison, so a value and its revision, as `get` returns them, become two.
- * @param {any} condition @returns {object[]}
- */
-export function comparisonsOf(condition) {
-  if (!("value" in condition)) return [condition];
-  const { key, value } = condition;
-  const others = ["revision", "exists"].filter((name) => (condition[name] ?? null) !== null);
-  return [{ key, ...valueMembers(value) }, ...others.map((name) => ({ key, [name]: condition[name] }))];
-}
-
-/** @param {import("./client.js").Operation} operation */
-export function operationOf(operation) {
-  if ("put" in operation) return { put: { key: operation.put, ...valueMembers(operation.value) } };
-  return "get" in operation ? { get: { key: operation.get } } : { delete: { key: operation.delete } };
-}
-
-/**
- * Clients of etcd may write keys that are not UTF-8.
- * @type {(members: any) => string}
- */
-export const keyOf = ({ key, key_base64 }) => key ?? decoder.decode(fromBase64(key_base64));
-
-/** @param {any} members @returns {KeyValue} */
-export function keyValueOf({ revision, value, value_base64, ...name }) {
-  return {
-    key: keyOf(name),
-    revision,
-    value: value === undefined ? fromBase64(value_base64) : typeof value === "string" ? copyOf(value) : value,
-    get text() {
-      return decoder.decode(this.value);
-    },
-  };
-}
-
 /** What a node has answered. */
 export class Answer {
   /** @type {any} */
   #json;
 
-  /** @param {ResponseHead} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
+  /**
+   * @param {import("./node-http.js").ResponseHead} response @param {Uint8Array} bytes
+   * @param {import("./events.js").Stream} [stream]
+   */
   constructor(response, bytes, stream) {
     this.status = response.status;
     this.headers = response.headers;

@@ -12,11 +12,11 @@ export function check(name: string, value: unknown, [accepted, test]: Type): voi
 export function checkRange(isValid: unknown, message: string): void;
 /**
  * The revision that a write to a log requires.
- * @param {import("./session.js").Guard & { ifExists?: boolean }} options
+ * @param {import("./transport.js").Guard & { ifExists?: boolean }} options
  */
-export function guardOf(options: import("./session.js").Guard & {
+export function guardOf(options: import("./transport.js").Guard & {
     ifExists?: boolean;
-}): import("./wire.js").Integer | "*" | undefined;
+}): import("./json.js").Integer | "*" | undefined;
 /**
  * Throws a TypeError with this advice for options that a call does not support.
  * @param {any} options @param {string} advice @param {...string} names

@@ -9,6 +9,7 @@ export function visibleLogs<T>(transport: Transport, request: Request, itemOf: (
  * @param {Transport} transport @param {string} conversation @param {CallOptions} options
  */
 export function deleteAttachments(transport: Transport, conversation: string, options: CallOptions): Promise<void>;
+export function pointerLogOf(conversation: string): string;
 export function hasAttachmentName(name: string): boolean;
 export type CallOptions = import("./transport.js").CallOptions;
 export type Request = import("./transport.js").Request;

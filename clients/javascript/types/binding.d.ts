@@ -35,5 +35,5 @@ export class Binding {
 }
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Request = import("./transport.js").Request;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;
 export type Sender = (request: Request) => Promise<import("./wire.js").Answer>;

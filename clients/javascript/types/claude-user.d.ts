@@ -39,14 +39,14 @@ export class UserData {
     }>;
     /**
      * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
-     * @param {string} sessionId @param {string} title @param {import("./session.js").RetriedOptions} options
+     * @param {string} sessionId @param {string} title @param {import("./transport.js").RetriedOptions} options
      */
-    setTitle(sessionId: string, title: string, options?: import("./session.js").RetriedOptions): Promise<void>;
+    setTitle(sessionId: string, title: string, options?: import("./transport.js").RetriedOptions): Promise<void>;
     /**
      * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
-     * @param {import("./session.js").RetriedOptions} options
+     * @param {import("./transport.js").RetriedOptions} options
      */
-    delete(options?: import("./session.js").RetriedOptions): Promise<void>;
+    delete(options?: import("./transport.js").RetriedOptions): Promise<void>;
     #private;
 }
 export type ConversationInfo = {

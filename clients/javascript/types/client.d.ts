@@ -1,12 +1,12 @@
-/** @typedef {import("./wire.js").Integer} Integer */
-/** @typedef {import("./wire.js").KeyValue} KeyValue */
-/** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
+/** @typedef {import("./json.js").Integer} Integer */
+/** @typedef {import("./keys.js").KeyValue} KeyValue */
+/** @typedef {import("./keys.js").Value} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & import("./session.js").Guard} ConditionalOptions Compare-and-swap. */
-/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
-/** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
-/** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
+/** @typedef {import("./transport.js").ConditionalOptions} ConditionalOptions */
+/** @typedef {import("./keys.js").Lifetime} Lifetime */
+/** @typedef {import("./transactions.js").Condition} Condition */
+/** @typedef {import("./transactions.js").Operation} Operation */
 /** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 /** A client of a cluster. A call fails over to another node when one fails. All durations are in seconds. */
 export class Client {
@@ -16,7 +16,7 @@ export class Client {
      * Returns the key's value and revision, or null if the key does not exist.
      * @param {string} key @param {CallOptions} [options]
      */
-    get(key: string, options?: import("./transport.js").CallOptions | undefined): Promise<import("./wire.js").KeyValue | null>;
+    get(key: string, options?: import("./transport.js").CallOptions | undefined): Promise<import("./keys.js").KeyValue | null>;
     /**
      * @param {string} key @param {Value} value @param {ConditionalOptions & Lifetime} options
      * @returns {Promise<Integer>} The revision.
@@ -26,7 +26,7 @@ export class Client {
      * Deletes the key and returns whether it existed.
      * @param {string} key @param {ConditionalOptions} [options]
      */
-    delete(key: string, options?: ConditionalOptions | undefined): Promise<boolean>;
+    delete(key: string, options?: import("./transport.js").ConditionalOptions | undefined): Promise<boolean>;
     /**
      * Deletes all keys with this prefix and returns their number. After a failure, some may remain.
      * @param {string} prefix @param {WriteOptions} options
@@ -38,7 +38,7 @@ export class Client {
      */
     list(prefix?: string, options?: (import("./transport.js").CallOptions & {
         limitPerPage?: number | undefined;
-    }) | undefined): AsyncGenerator<import("./wire.js").KeyValue, void, any>;
+    }) | undefined): AsyncGenerator<import("./keys.js").KeyValue, void, any>;
     /**
      * Atomically runs `operations` if all conditions hold, and `otherwise` if not. Each has a result: whether a put
      * created the key, whether a delete found it, or what a get read.
@@ -108,16 +108,16 @@ export class Client {
     }) | undefined): AsyncGenerator<{
         firstIndex: number;
         nextIndex: number;
-        forkedFrom: import("./session.js").Origin | null;
-        revision: import("./wire.js").Integer;
-        epoch: import("./wire.js").Integer;
+        forkedFrom: import("./summary.js").Origin | null;
+        revision: import("./json.js").Integer;
+        epoch: import("./json.js").Integer;
         changedAt: Date | null;
         ttl: number | null;
         expiresIn: number | null;
         state: Record<string, any> | null;
-        closed: import("./session.js").Closure | null;
+        closed: import("./summary.js").Closure | null;
         writer: {
-            token: import("./wire.js").Integer;
+            token: import("./json.js").Integer;
             lost: boolean;
         } | null;
         size: number | null;
@@ -151,21 +151,21 @@ export class Client {
     _replies(name: string, ttl?: number | undefined): Replies;
     /**
      * Not part of the public API. For an adapter's prefix, under which the name alone identifies an attachment.
-     * @param {string} prefix @param {import("./wire.js").Integer} [token] That of a lease that was just granted.
+     * @param {string} prefix @param {import("./json.js").Integer} [token] That of a lease that was just granted.
      */
-    _sessionDetails(prefix: string, token?: import("./wire.js").Integer | undefined): AsyncGenerator<{
+    _sessionDetails(prefix: string, token?: import("./json.js").Integer | undefined): AsyncGenerator<{
         firstIndex: number;
         nextIndex: number;
-        forkedFrom: import("./session.js").Origin | null;
-        revision: import("./wire.js").Integer;
-        epoch: import("./wire.js").Integer;
+        forkedFrom: import("./summary.js").Origin | null;
+        revision: import("./json.js").Integer;
+        epoch: import("./json.js").Integer;
         changedAt: Date | null;
         ttl: number | null;
         expiresIn: number | null;
         state: Record<string, any> | null;
-        closed: import("./session.js").Closure | null;
+        closed: import("./summary.js").Closure | null;
         writer: {
-            token: import("./wire.js").Integer;
+            token: import("./json.js").Integer;
             lost: boolean;
         } | null;
         size: number | null;
@@ -179,16 +179,16 @@ export class Client {
         sessions: {
             firstIndex: number;
             nextIndex: number;
-            forkedFrom: import("./session.js").Origin | null;
-            revision: import("./wire.js").Integer;
-            epoch: import("./wire.js").Integer;
+            forkedFrom: import("./summary.js").Origin | null;
+            revision: import("./json.js").Integer;
+            epoch: import("./json.js").Integer;
             changedAt: Date | null;
             ttl: number | null;
             expiresIn: number | null;
             state: Record<string, any> | null;
-            closed: import("./session.js").Closure | null;
+            closed: import("./summary.js").Closure | null;
             writer: {
-                token: import("./wire.js").Integer;
+                token: import("./json.js").Integer;
                 lost: boolean;
             } | null;
             size: number | null;
@@ -234,41 +234,15 @@ export class Client {
     }): Promise<void>;
     #private;
 }
-export type Integer = import("./wire.js").Integer;
-export type KeyValue = import("./wire.js").KeyValue;
-export type Value = string | ArrayBufferView | ArrayBuffer;
+export type Integer = import("./json.js").Integer;
+export type KeyValue = import("./keys.js").KeyValue;
+export type Value = import("./keys.js").Value;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
-/**
- * Compare-and-swap.
- */
-export type ConditionalOptions = WriteOptions & import("./session.js").Guard;
-/**
- * A TTL in seconds, or a lease.
- */
-export type Lifetime = {
-    ttl?: number;
-    endsWith?: {
-        claim: string;
-    } | string;
-};
-export type Condition = {
-    key: string;
-} & ({
-    exists: boolean;
-} | {
-    revision: Integer;
-} | {
-    value: Value;
-});
-export type Operation = {
-    put: string;
-    value: Value;
-} | {
-    delete: string;
-} | {
-    get: string;
-};
+export type ConditionalOptions = import("./transport.js").ConditionalOptions;
+export type Lifetime = import("./keys.js").Lifetime;
+export type Condition = import("./transactions.js").Condition;
+export type Operation = import("./transactions.js").Operation;
 /**
  * "changed": the most recently changed first.
  */

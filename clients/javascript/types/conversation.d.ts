@@ -19,7 +19,7 @@ export function readTail(name: string, readPage: ReadPage, countOf: (head: Head)
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./entries.js").StateChange} StateChange */
 /** @typedef {import("./entries.js").Written} Written */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /**
  * @typedef {{ revision: Integer, epoch: Integer, nextIndex: number, state: Record<string, any> }} Head
  *   `revision` and `epoch` are 0 if the log does not exist.
@@ -59,7 +59,7 @@ export class Deduplicator {
 export type NewEntry = import("./entries.js").NewEntry;
 export type StateChange = import("./entries.js").StateChange;
 export type Written = import("./entries.js").Written;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;
 /**
  * `revision` and `epoch` are 0 if the log does not exist.
  */

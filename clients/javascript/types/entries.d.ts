@@ -12,7 +12,7 @@ export function writeBody(entries: EncodedEntry[], { truncate, set, unset, ttl, 
 /** @param {any} members @returns {Written} */
 export function writtenOf({ revision, epoch, next_index: nextIndex, created, changed_at }: any): Written;
 export function dateOf(time?: string | null | undefined): Date | null;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;
 /**
  * A step, or a message, which
  *   has `data` and an empty `code` and `outputHeap`.

@@ -1,3 +1,7 @@
+/**
+ * @typedef {{ nodeId: string, reason: string | null, leftovers: string[] }} PurgeMember `leftovers` are directories that
+ *   the operator must delete.
+ */
 /** The base class of raftd's errors. */
 export class RaftdError extends Error {
     /**
@@ -22,16 +26,16 @@ export class RaftdError extends Error {
 }
 /** A condition was not met. Nothing was changed. */
 export class Conflict extends RaftdError {
-    /** @type {import("./wire.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
-    revision: import("./wire.js").Integer | undefined;
+    /** @type {import("./json.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
+    revision: import("./json.js").Integer | undefined;
 }
 /**
  * A log is not at the expected revision, or no longer exists. Use it with `instanceof`: it matches each Conflict, NotFound
  * and LogReset for which Python raises SessionChanged.
  */
 export class SessionChanged extends RaftdError {
-    /** @type {import("./wire.js").Integer} The log's current revision; 0: no log. */
-    revision: import("./wire.js").Integer;
+    /** @type {import("./json.js").Integer} The log's current revision; 0: no log. */
+    revision: import("./json.js").Integer;
 }
 /** Another owner holds the lease. */
 export class LeaseHeld extends Conflict {
@@ -72,8 +76,8 @@ export class AbortError extends RaftdError {
 }
 /** The changes that a feed requested have been compacted. */
 export class Compacted extends RaftdError {
-    /** @type {import("./wire.js").Integer} Read the current state, then watch from this revision. */
-    revision: import("./wire.js").Integer;
+    /** @type {import("./json.js").Integer} Read the current state, then watch from this revision. */
+    revision: import("./json.js").Integer;
 }
 /** Someone other than its writer closed the log, so the reply is not complete. */
 export class Stopped extends RaftdError {
@@ -112,6 +116,15 @@ export class OutcomeErased extends RaftdError {
 }
 /** Some members have not erased the deleted data yet. */
 export class PurgeIncomplete extends RaftdError {
-    /** @type {import("./purge.js").PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
-    members: import("./purge.js").PurgeMember[];
+    /** @type {PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
+    members: PurgeMember[];
 }
+/**
+ * `leftovers` are directories that
+ *   the operator must delete.
+ */
+export type PurgeMember = {
+    nodeId: string;
+    reason: string | null;
+    leftovers: string[];
+};

@@ -31,6 +31,21 @@ export type Credentials = {
     token?: import("./transport.js").ClientOptions["token"];
     authority?: string;
 };
+export type Observer = {
+    onProgress(): void;
+    slot: import("./pool.js").Slot;
+};
+/**
+ * A body that each attempt reads again, such as the upload of a heap.
+ */
+export type StreamedBody = {
+    whole: Uint8Array | Blob;
+    pieces(observer: Observer): AsyncIterable<Uint8Array>;
+    failure: unknown;
+    finishReference(observer: Observer): Promise<void>;
+    isWaitingForSource: boolean;
+    wasSentWhole: boolean;
+};
 import { Answer } from "./wire.js";
 import { NoAnswer } from "./time.js";
 import { Misdirected } from "./addresses.js";

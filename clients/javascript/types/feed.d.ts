@@ -24,11 +24,11 @@ export class Feed<T extends Change> {
  */
 export type Place = {
     id: string;
-    revision: import("./wire.js").Integer;
+    revision: import("./json.js").Integer;
 };
 export type KeyChange = Place & ({
     type: "put";
-} & import("./wire.js").KeyValue | {
+} & import("./keys.js").KeyValue | {
     type: "delete";
     key: string;
     expired: boolean;
@@ -49,7 +49,7 @@ export type Change = KeyChange | (Place & ({
 } | {
     type: "session_fork";
     session: string;
-    forkedFrom: import("./session.js").Origin;
+    forkedFrom: import("./summary.js").Origin;
 } | {
     type: "session_trim";
     session: string;
@@ -78,7 +78,7 @@ export type Change = KeyChange | (Place & ({
     heap: string;
 }));
 export type FeedOptions = {
-    fromRevision?: import("./wire.js").Integer;
+    fromRevision?: import("./json.js").Integer;
     after?: string;
     signal?: AbortSignal;
 };

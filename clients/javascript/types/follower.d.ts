@@ -5,8 +5,8 @@
 export class Follower {
     /** @param {import("./transport.js").Transport} transport @param {string} name @param {FollowOptions} options */
     constructor(transport: import("./transport.js").Transport, name: string, options: FollowOptions);
-    /** @type {import("./session.js").Closure | null} How the log was closed, once a loop has reached its end. */
-    closed: import("./session.js").Closure | null;
+    /** @type {import("./summary.js").Closure | null} How the log was closed, once a loop has reached its end. */
+    closed: import("./summary.js").Closure | null;
     /** @returns {AsyncGenerator<StreamEntry, void>} */
     [Symbol.asyncIterator](): AsyncGenerator<StreamEntry, void>;
     #private;
@@ -32,5 +32,5 @@ export type FollowOptions = {
 export type Position = {
     offset?: string;
     start_after?: number;
-    epoch?: import("./wire.js").Integer;
+    epoch?: import("./json.js").Integer;
 };

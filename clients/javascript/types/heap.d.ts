@@ -12,14 +12,14 @@ export class Heap {
     write(source: import("./upload.js").Source, options?: import("./transport.js").CallOptions & {
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
-    } & import("./session.js").Guard & {
+    } & import("./transport.js").Guard & {
         type?: string | undefined;
     }): Promise<Contents>;
     /**
      * Stores the concatenation of these heaps without copying data. With several parts, the result has no digest.
      * @param {string[]} parts @param {ConditionalOptions} [options] @returns {Promise<Contents>}
      */
-    compose(parts: string[], options?: import("./client.js").ConditionalOptions | undefined): Promise<Contents>;
+    compose(parts: string[], options?: import("./transport.js").ConditionalOptions | undefined): Promise<Contents>;
     /**
      * Returns the size, digest, type and revision of the contents, or null if there are no contents.
      * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
@@ -40,7 +40,7 @@ export class Heap {
      * Deletes contents and tags, and returns whether there were any.
      * @param {ConditionalOptions} [options]
      */
-    delete(options?: import("./client.js").ConditionalOptions | undefined): Promise<boolean>;
+    delete(options?: import("./transport.js").ConditionalOptions | undefined): Promise<boolean>;
     /** @param {CallOptions} [options] @returns {Promise<Tags>} */
     tags(options?: import("./transport.js").CallOptions | undefined): Promise<Tags>;
     /** @param {Tags} tags @param {WriteOptions} [options] @returns {Promise<Tags>} */
@@ -54,7 +54,7 @@ export class Heap {
 }
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
-export type ConditionalOptions = import("./client.js").ConditionalOptions;
+export type ConditionalOptions = import("./transport.js").ConditionalOptions;
 /**
  * As for `slice`: without the byte at `end`.
  */
@@ -64,7 +64,7 @@ export type RangeOptions = CallOptions & {
 };
 export type Tags = Record<string, string>;
 export type Contents = {
-    revision: import("./wire.js").Integer;
+    revision: import("./json.js").Integer;
     size: number;
     digest: string | null;
 };

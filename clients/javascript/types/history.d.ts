@@ -1,9 +1,9 @@
-export class Histories {
-    /** @param {string} name @param {ReadPage} readPage @returns {Promise<Loaded>} */
-    load(name: string, readPage: ReadPage): Promise<Loaded>;
-    #private;
-}
-export type Integer = import("./wire.js").Integer;
+/**
+ * The cache that all sessions of a client share.
+ * @param {import("./transport.js").Transport} transport
+ */
+export function historiesOf(transport: import("./transport.js").Transport): Histories;
+export type Integer = import("./json.js").Integer;
 export type ReadPage = import("./conversation.js").ReadPage;
 export type Loaded = {
     head: import("./conversation.js").Head;
@@ -14,3 +14,9 @@ export type Cached = {
     size: number;
     epoch: Integer;
 };
+declare class Histories {
+    /** @param {string} name @param {ReadPage} readPage @returns {Promise<Loaded>} */
+    load(name: string, readPage: ReadPage): Promise<Loaded>;
+    #private;
+}
+export {};

@@ -30,3 +30,7 @@ export function encode(document: unknown): {
 };
 export function isJson(text: string): boolean;
 export function isWellFormed(text: string): boolean;
+/**
+ * A revision or a token: a bigint only beyond 2^53.
+ */
+export type Integer = number | bigint;

@@ -17,7 +17,7 @@ export class Lease {
     constructor(transport: Transport, name: string, token: Integer, deadline: Deadline);
     name: string;
     /** The fencing token. It increases with each grant, so another service can reject a former holder. */
-    token: import("./wire.js").Integer;
+    token: import("./json.js").Integer;
     /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     claim: string;
     /**
@@ -60,7 +60,7 @@ export class Lease {
 }
 export function tickOf(ttl: number): number;
 export type Transport = import("./transport.js").Transport;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;
 export type Holder = {
     lease: string;
     owner: string;

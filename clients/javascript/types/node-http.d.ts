@@ -18,6 +18,10 @@ export function nodeFetch(url: string, { signal, isBackground, ...options }: {
     ca?: string;
     isBackground?: boolean;
 }, body?: Uint8Array | AsyncIterable<Uint8Array> | undefined): Promise<HttpResponse>;
+/** @typedef {{ status: number, headers: Pick<Headers, "get"> }} ResponseHead */
+/** @typedef {ResponseHead & ResponseBody} HttpResponse */
+/** @typedef {{ body: ReadableStream<Uint8Array> | null, arrayBuffer(): Promise<ArrayBuffer> }} ResponseBody */
+export const THIS_MACHINE: string[];
 /**
  * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.
  * Other runtimes have a native `fetch`.
@@ -28,7 +32,11 @@ export const ALL_ADDRESSES: {
     autoSelectFamily: boolean;
     autoSelectFamilyAttemptTimeout: number;
 } | undefined;
-export type HttpResponse = import("./wire.js").ResponseHead & ResponseBody;
+export type ResponseHead = {
+    status: number;
+    headers: Pick<Headers, "get">;
+};
+export type HttpResponse = ResponseHead & ResponseBody;
 export type ResponseBody = {
     body: ReadableStream<Uint8Array> | null;
     arrayBuffer(): Promise<ArrayBuffer>;

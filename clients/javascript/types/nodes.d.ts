@@ -3,7 +3,6 @@
  * @param {unknown[]} addresses @param {boolean} getToken
  */
 export function nodesOf(addresses: unknown[], getToken: boolean): ClusterNode[];
-export const THIS_MACHINE: string[];
 /** A node that has failed gets a pause, which grows from failure to failure. */
 export class ClusterNode {
     /** @param {unknown} address @param {boolean} getsToken */

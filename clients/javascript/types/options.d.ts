@@ -10,11 +10,9 @@ export function checkOptions<T>(subject: keyof typeof CALLS, options: T): NonNul
 export function rejectUnread(subject: string, members: any, call: Call): void;
 /**
  * Checks the members of one operation of a transaction, or of a log write's `keys`.
- * @param {import("./client.js").Operation} operation
+ * @param {object} operation
  */
-export function checkOperation(operation: import("./client.js").Operation): void;
-/** @param {import("./client.js").Condition} condition */
-export function checkCondition(condition: import("./client.js").Condition): void;
+export function checkOperation(operation: object): void;
 /**
  * Rejects an object after the arguments of methods that have no options, except the event that a listener gets.
  * @param {{ name: string, prototype: any }} type @param {string[]} methods @param {Omit<Call, "names">} [traits]

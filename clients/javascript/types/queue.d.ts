@@ -1,22 +1,3 @@
-/** What `Queue.job` returns. Pass it as the option `job` of a reply's `start`. */
-export class NewJob {
-    /** @param {string} queue @param {unknown} data @param {NewJobOptions} options */
-    constructor(queue: string, data: unknown, { id, delay }: NewJobOptions);
-    _queue: string;
-    _id: string | undefined;
-    _text: string;
-    _delay: number;
-    /** @param {string} id @param {object} reply Its link, as in docs/reference/jobs.md. */
-    _writes(id: string, reply: object): ({
-        put: string;
-        value: string;
-        delete?: undefined;
-    } | {
-        delete: string;
-        put?: undefined;
-        value?: undefined;
-    })[];
-}
 /** A job that was set aside. It stays until it is retried, deleted, or replaced by a new job with its id. */
 export class FailedJob {
     /** @param {import("./transport.js").Transport} transport @param {string} queue @param {any} members */
@@ -42,17 +23,17 @@ export class Queue {
      * Queues a job with JSON `data`, which is due after `delay`. `id` is random by default. Returns false, and stores
      * nothing, if a job with this id is waiting, delayed or running. With `replace` it takes that job's place, and starts
      * only after a running attempt has ended. So a job can schedule its own next run.
-     * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./session.js").RetriedOptions} [options]
+     * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("./transport.js").RetriedOptions} [options]
      */
-    add(data: unknown, options?: (NewJobOptions & {
+    add(data: unknown, options?: (import("./new-job.js").NewJobOptions & {
         replace?: boolean | undefined;
-    } & import("./session.js").RetriedOptions) | undefined): Promise<boolean>;
+    } & import("./transport.js").RetriedOptions) | undefined): Promise<boolean>;
     /**
      * Describes a job that a reply queues in the write that starts it. `id` is the reply's `name` by default, which begins
      * with that of its conversation. The job replaces another with its id.
      * @param {unknown} data @param {NewJobOptions} [options]
      */
-    job(data: unknown, options?: NewJobOptions | undefined): NewJob;
+    job(data: unknown, options?: import("./new-job.js").NewJobOptions | undefined): NewJob;
     /**
      * Calls `handler` for up to `concurrency` jobs at a time, until `signal` aborts. A job is done when its handler returns
      * or throws ReplyEnded. After another error it is retried, and finally set aside; after ReplyError at once.
@@ -83,10 +64,7 @@ export class Queue {
     #private;
 }
 export type CallOptions = import("./transport.js").CallOptions;
-export type NewJobOptions = {
-    id?: string;
-    delay?: number;
-};
+export type NewJobOptions = import("./new-job.js").NewJobOptions;
 export type WorkOptions = {
     /**
      * 16 by default.
@@ -127,3 +105,4 @@ export type WorkOptions = {
 export type QueueStats = Record<"waiting" | "delayed" | "running" | "failed" | "workers", number> & {
     oldestAge: number | null;
 };
+import { NewJob } from "./new-job.js";

@@ -17,7 +17,7 @@ export class Failure {
      * Returns the new revision of `chat`. Throws Conflict if that of a framework has changed.
      * @param {Record<string, any>} state @param {Transcript} chat
      */
-    record(state: Record<string, any>, chat: Transcript): Promise<import("./wire.js").Integer>;
+    record(state: Record<string, any>, chat: Transcript): Promise<import("./json.js").Integer>;
     /**
      * Whether a later reply has completed, and so has had the question.
      * @param {SessionInfo | null} failed
@@ -31,6 +31,6 @@ export class Failure {
     #private;
 }
 export type Entry = import("./entries.js").Entry;
-export type SessionInfo = import("./session.js").SessionInfo;
+export type SessionInfo = import("./summary.js").SessionInfo;
 export type Transcript = import("./session.js").Transcript;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;

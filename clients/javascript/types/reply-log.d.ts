@@ -7,11 +7,9 @@ export function publicReason(error: unknown): string;
 /** @typedef {{ status: ReplyStatus, reason: string | null }} Outcome */
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./session.js").Session} Session */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
-/** @typedef {import("./wire.js").Integer} Integer */
-/** Follows a conversation's name in the names of its replies. An escaped id never contains it. */
-export const ATTACHED: "/@raftd/";
+/** @typedef {import("./json.js").Integer} Integer */
 export const OVERDUE: "no job has worked on it";
 export class ReplyLog {
     /**
@@ -34,7 +32,7 @@ export class ReplyLog {
      * Stops an open reply, if its log is at `revision`, and settles it.
      * @param {ReplyStatus} status @param {string | null} [reason] @param {Integer} [revision]
      */
-    end(status: ReplyStatus, reason?: string | null | undefined, revision?: import("./wire.js").Integer | undefined): Promise<Outcome>;
+    end(status: ReplyStatus, reason?: string | null | undefined, revision?: import("./json.js").Integer | undefined): Promise<Outcome>;
     /**
      * Settles a reply that has ended, and fails one that has had no job for too long.
      * @param {SessionInfo | null} info @param {number} waited How long the caller has seen it without a job.
@@ -48,8 +46,6 @@ export class ReplyLog {
      * @param {SessionInfo} info
      */
     hasQueuedJob(info: SessionInfo): Promise<boolean>;
-    /** @param {string} name */
-    findKey(name: string): Promise<import("./wire.js").Answer | null>;
     /**
      * Once the log is closed or gone: fences its job, stores the message, and removes the pointer.
      * @param {SessionInfo | null} seen @returns {Promise<Outcome>}
@@ -64,7 +60,6 @@ export class ReplyLog {
     head(): Promise<import("./session.js").Transcript>;
     #private;
 }
-export function pointerLogOf(conversation: string): string;
 export function pointerOf(state: Record<string, any> | null | undefined): string | undefined;
 export type ReplyStatus = "open" | "complete" | "stopped" | "superseded" | "failed" | "gone";
 export type Outcome = {
@@ -73,6 +68,6 @@ export type Outcome = {
 };
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Session = import("./session.js").Session;
-export type SessionInfo = import("./session.js").SessionInfo;
+export type SessionInfo = import("./summary.js").SessionInfo;
 export type Transcript = import("./session.js").Transcript;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;

@@ -8,17 +8,17 @@ export function textOf(entries: import("./entries.js").Entry[]): string;
 export function messageOf(outcome: Outcome, entries: import("./entries.js").Entry[]): any;
 /** @param {string} name @param {Outcome} outcome @param {unknown} [cause] */
 export function endedError(name: string, { status, reason }: Outcome, cause?: unknown): ReplyEnded & {
-    status: "failed" | "stopped" | "complete" | "superseded" | "gone";
+    status: "failed" | "stopped" | "complete" | "gone" | "superseded";
     reason: string | null;
 };
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
 /** @typedef {import("./reply-log.js").ReplyStatus} ReplyStatus */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 export const MESSAGE_ID: "message";
 export function isUnattended(info: SessionInfo): boolean;
 export function isRetrying(info: SessionInfo | null): boolean;
 export function timeoutOf(info: SessionInfo): number;
 export type Outcome = import("./reply-log.js").Outcome;
 export type ReplyStatus = import("./reply-log.js").ReplyStatus;
-export type SessionInfo = import("./session.js").SessionInfo;
+export type SessionInfo = import("./summary.js").SessionInfo;
 import { ReplyEnded } from "./errors.js";

@@ -1,7 +1,7 @@
 /** @typedef {import("./reply-log.js").ReplyLog} ReplyLog */
-/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./summary.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
-/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./json.js").Integer} Integer */
 /** @typedef {import("./conversation.js").Head} Head */
 /** @typedef {import("./reply.js").Question} Question */
 /** @typedef {import("./transport.js").Claim} Claim */
@@ -16,15 +16,15 @@ export class Start {
     constructor(reply: ReplyLog);
     /**
      * @param {Question} question @param {Record<string, unknown>} state @param {number} ttl
-     * @param {Integer | "*" | undefined} guard @param {import("./queue.js").NewJob | null} [job]
+     * @param {Integer | "*" | undefined} guard @param {import("./new-job.js").NewJob | null} [job]
      */
-    run(question: Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./queue.js").NewJob | null | undefined): Promise<void>;
+    run(question: Question, state: Record<string, unknown>, ttl: number, guard: Integer | "*" | undefined, job?: import("./new-job.js").NewJob | null | undefined): Promise<void>;
     #private;
 }
 export type ReplyLog = import("./reply-log.js").ReplyLog;
-export type SessionInfo = import("./session.js").SessionInfo;
+export type SessionInfo = import("./summary.js").SessionInfo;
 export type Transcript = import("./session.js").Transcript;
-export type Integer = import("./wire.js").Integer;
+export type Integer = import("./json.js").Integer;
 export type Head = import("./conversation.js").Head;
 export type Question = import("./reply.js").Question;
 export type Claim = import("./transport.js").Claim;

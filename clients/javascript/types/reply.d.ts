@@ -102,12 +102,12 @@ export type Outcome = import("./reply-log.js").Outcome;
 export type Question = import("./entries.js").Changes & {
     append?: (import("./entries.js").NewEntry | object)[];
 };
-export type StartOptions = Question & import("./session.js").Guard & {
+export type StartOptions = Question & import("./transport.js").Guard & {
     ifExists?: boolean;
     keepPartial?: boolean;
     timeout?: number;
     logTtl?: number;
-    job?: import("./queue.js").NewJob | null;
+    job?: import("./new-job.js").NewJob | null;
 };
 export type JobOptions = {
     /**

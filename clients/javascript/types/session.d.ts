@@ -1,7 +1,10 @@
 /** The log of one session. */
 export class Session {
-    /** @param {import("./transport.js").Transport} transport @param {string} name */
-    constructor(transport: import("./transport.js").Transport, name: string);
+    /**
+     * @param {import("./transport.js").Transport} transport @param {string} name
+     * @param {typeof import("./reply.js").Replies} Replies It is passed in, because replies are built on logs.
+     */
+    constructor(transport: import("./transport.js").Transport, name: string, Replies: typeof import("./reply.js").Replies);
     name: string;
     /**
      * Appends a message if the first argument is an object, or a step if it is a string. Returns the index.
@@ -36,7 +39,7 @@ export class Session {
      * @param {(NewEntry | object)[]} entries
      * @param {RetriedOptions & Guard & { start?: number, ifExists?: boolean }} options
      */
-    replace(entries: (NewEntry | object)[], options?: RetriedOptions & Guard & {
+    replace(entries: (NewEntry | object)[], options?: import("./transport.js").RetriedOptions & import("./transport.js").Guard & {
         start?: number | undefined;
         ifExists?: boolean | undefined;
     }): Promise<import("./entries.js").Written>;
@@ -48,7 +51,7 @@ export class Session {
      * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update,
      *   ifExists?: boolean }} options
      */
-    appendNew(entries: NewEntry[], options?: RetriedOptions & Omit<import("./entries.js").Changes, "truncate"> & {
+    appendNew(entries: NewEntry[], options?: import("./transport.js").RetriedOptions & Omit<import("./entries.js").Changes, "truncate"> & {
         update?: import("./conversation.js").Update | undefined;
         ifExists?: boolean | undefined;
     }): Promise<import("./entries.js").Written & {
@@ -67,8 +70,8 @@ export class Session {
     /** For adapters: like `read`, but the client caches the entries. */
     _load(): Promise<{
         entries: import("./entries.js").Entry[];
-        revision: import("./wire.js").Integer;
-        epoch: import("./wire.js").Integer;
+        revision: import("./json.js").Integer;
+        epoch: import("./json.js").Integer;
         nextIndex: number;
         state: Record<string, any>;
     }>;
@@ -155,7 +158,7 @@ export class Session {
      * Returns the log's metadata and state, or null if the log does not exist.
      * @param {CallOptions} [options]
      */
-    info(options?: import("./transport.js").CallOptions | undefined): Promise<SessionInfo | null>;
+    info(options?: import("./transport.js").CallOptions | undefined): Promise<import("./summary.js").SessionInfo | null>;
     /**
      * Copies the log, up to the entry `through`.
      * @param {string} to @param {WriteOptions & { through?: number }} options
@@ -175,7 +178,7 @@ export class Session {
     delete(options?: (import("./transport.js").CallOptions & {
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
-    } & Guard) | undefined): Promise<boolean>;
+    } & import("./transport.js").Guard) | undefined): Promise<boolean>;
     /**
      * Not part of the public API.
      * @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options
@@ -187,29 +190,12 @@ export class Session {
 export type Changes = import("./entries.js").Changes;
 export type Entry = import("./entries.js").Entry;
 export type NewEntry = import("./entries.js").NewEntry;
+export type SessionInfo = import("./summary.js").SessionInfo;
 export type CallOptions = import("./transport.js").CallOptions;
+export type Guard = import("./transport.js").Guard;
+export type RetriedOptions = import("./transport.js").RetriedOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
-export type Integer = import("./wire.js").Integer;
-/**
- * The step from which a log was forked.
- */
-export type Origin = {
-    session: string;
-    through: number;
-};
-/**
- * Conflict unless the target is at
- *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
- */
-export type Guard = {
-    ifRevision?: Integer | "*";
-    expectedRevision?: Integer;
-};
-export type Closure = {
-    reason: string | null;
-    stopped: boolean;
-};
-export type RetriedOptions = Omit<WriteOptions, "idempotencyKey">;
+export type Integer = import("./json.js").Integer;
 export type StepOptions = WriteOptions & {
     inputHeap?: string | null;
     outputFs?: string;
@@ -231,22 +217,4 @@ export type Transcript = import("./conversation.js").Head & {
     entries: Entry[];
     storeRevision: Integer | null;
 };
-export type SessionInfo = {
-    firstIndex: number;
-    nextIndex: number;
-    forkedFrom: Origin | null;
-    revision: Integer;
-    epoch: Integer;
-    changedAt: Date | null;
-    ttl: number | null;
-    expiresIn: number | null;
-    state: Record<string, any> | null;
-    closed: Closure | null;
-    writer: {
-        token: Integer;
-        lost: boolean;
-    } | null;
-    size: number | null;
-};
 import { Follower } from "./follower.js";
-import { ifRevision } from "./wire.js";

@@ -10,7 +10,7 @@ export function isTooLarge(error: unknown): error is InvalidRequest;
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Written = import("./entries.js").Written;
 export type Transport = import("./transport.js").Transport;
-export type Options = import("./session.js").RetriedOptions & import("./session.js").Guard & {
+export type Options = import("./transport.js").RetriedOptions & import("./transport.js").Guard & {
     truncate?: number;
 };
 import { InvalidRequest } from "./errors.js";

@@ -4,7 +4,6 @@ export class Transport {
     /** @param {unknown[]} addresses @param {ClientOptions} options */
     constructor(addresses: unknown[], { token, authority, timeout }: ClientOptions);
     pool: Pool;
-    histories: Histories;
     timeout: number;
     hasTokenFunction: boolean;
     /**
@@ -30,6 +29,7 @@ export class Transport {
     call({ query: parameters, ...request }: Request, { signal }?: CallOptions): Promise<Answer>;
     #private;
 }
+export type Integer = import("./json.js").Integer;
 /**
  * A string, or the bytes of a file in UTF-8 or UTF-16.
  */
@@ -59,6 +59,19 @@ export type WriteOptions = CallOptions & {
     lease?: Claim | string;
     idempotencyKey?: string;
 };
+export type RetriedOptions = Omit<WriteOptions, "idempotencyKey">;
+/**
+ * Conflict unless the target is at
+ *   `ifRevision`. 0: it must not exist; "*": it must exist. `expectedRevision` is an alias.
+ */
+export type Guard = {
+    ifRevision?: Integer | "*";
+    expectedRevision?: Integer;
+};
+/**
+ * Compare-and-swap.
+ */
+export type ConditionalOptions = WriteOptions & Guard;
 export type Request = {
     /**
      * What it does to what, for messages.
@@ -82,7 +95,7 @@ export type Request = {
      */
     json?: unknown;
     body?: Uint8Array | undefined;
-    upload?: import("./upload.js").Upload | undefined;
+    upload?: import("./exchange.js").StreamedBody | undefined;
     /**
      * Whether a refusal is a result.
      */
@@ -112,16 +125,6 @@ export type Request = {
      */
     needsReadiness?: boolean | undefined;
 };
-export type Stream = {
-    /**
-     * Undefined once it ends, breaks or is silent.
-     */
-    read: (seconds: number) => Promise<Uint8Array | undefined>;
-    /**
-     * After a failure other nodes are asked first.
-     */
-    close: (hasFailed: boolean) => void;
-};
 export type ClusterNode = import("./nodes.js").ClusterNode;
 /**
  * Without a refusal: out of time.
@@ -132,6 +135,5 @@ export type Failure = {
     refusal?: Error;
 };
 import { Pool } from "./pool.js";
-import { Histories } from "./history.js";
 import { Answer } from "./wire.js";
 import { refusal } from "./refusals.js";

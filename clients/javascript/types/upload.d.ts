@@ -47,7 +47,4 @@ export class Upload {
 }
 export type Readable = import("./source.js").Readable;
 export type Source = import("./source.js").Piece | Blob | (() => Readable | Promise<Readable>);
-export type Observer = {
-    onProgress(): void;
-    slot: import("./pool.js").Slot;
-};
+export type Observer = import("./exchange.js").Observer;

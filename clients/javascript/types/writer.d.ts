@@ -46,7 +46,7 @@ export class Writer {
     /** Not part of the public API. */
     _renewNow(): void;
     /** Not part of the public API. */
-    get _revision(): import("./wire.js").Integer;
+    get _revision(): import("./json.js").Integer;
     #private;
 }
 export type WriterOptions = {
