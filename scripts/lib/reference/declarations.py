@@ -1,5 +1,6 @@
 """Reads the TypeScript declarations that tsc writes: one statement or class member starts each unindented line."""
 
+import posixpath
 import re
 import textwrap
 from collections.abc import Iterator
@@ -9,13 +10,13 @@ from .api import Member
 from .failure import SourceMismatch
 
 COMMENT = r"/\*\*(?:(?!\*/).)*\*/"
-IMPORTED = r'import\("\./([\w-]+)\.js"\)\.'
+IMPORTED = r'import\("([\w/-]+)\.js"\)\.'
 
 
 @dataclass(frozen=True)
 class Declaration:
     module: str
-    """The name of its file, without `.d.ts`."""
+    """The path of its file, without `.d.ts`."""
     kind: str
     """class, type, function or const."""
     name: str
@@ -75,10 +76,16 @@ def members_of(declaration: Declaration) -> list[Member]:
     return members
 
 
+def _with_paths_from_root(name: str, text: str) -> str:
+    """In the file `logs/session.d.ts`, "../core/wire.js" becomes "core/wire.js"."""
+    folder = posixpath.dirname(name)
+    return re.sub(r'(?<=")\.[\w./-]+\.js(?=")', lambda path: posixpath.normpath(posixpath.join(folder, path[0])), text)
+
+
 class Declarations:
     def __init__(self, files: dict[str, str]):
-        """`files` maps names such as `index.d.ts` to texts."""
-        self.files = {name.removesuffix(".d.ts"): text for name, text in files.items()}
+        """`files` maps paths such as `index.d.ts` to texts."""
+        self.files = {name.removesuffix(".d.ts"): _with_paths_from_root(name, text) for name, text in files.items()}
 
     def declared(self, module: str) -> list[Declaration]:
         found = []
@@ -88,7 +95,7 @@ class Declarations:
         return found
 
     def find(self, module: str, name: str) -> Declaration | None:
-        """Follows aliases of the form `type A = import("./other.js").A`, which may lead to a class."""
+        """Follows aliases of the form `type A = import("other.js").A`, which may lead to a class."""
         found = next((declaration for declaration in self.declared(module) if declaration.name == name), None)
         alias = found and re.fullmatch(rf" = {IMPORTED}{name};", found.text)
         return self.find(alias[1], name) if alias else found
@@ -98,7 +105,7 @@ class Declarations:
         targets = [(own.kind, self.find(module, own.name)) for own in self.declared(module)]
         # An alias of a class does not export the class.
         found = [target for kind, target in targets if not target or target.kind == kind]
-        for names, source in re.findall(r'(?m)^export (\*|\{.*\}) from "\./([\w-]+)\.js";', self.files[module]):
+        for names, source in re.findall(r'(?m)^export (\*|\{.*\}) from "([\w/-]+)\.js";', self.files[module]):
             found += (
                 self.exports(source) if names == "*" else [self.find(source, of) for of in re.findall(r"\w+", names)]
             )

@@ -48,7 +48,7 @@ def parts(swift: SwiftSources) -> dict[str, Callable[[], str]]:
         "metrics": lambda: metrics.metric_sections(swift, node().metrics),
         "python": lambda: python_sections(Package(read(CLIENTS / "python" / "src", "raftd/**/*.py"))),
         "javascript": lambda: javascript_sections(
-            Declarations(read(CLIENTS / "javascript" / "types", "*.d.ts")),
+            Declarations(read(CLIENTS / "javascript" / "types", "**/*.d.ts")),
             json.loads((CLIENTS / "javascript" / "package.json").read_bytes()),
         ),
     }
