@@ -1,14 +1,14 @@
 // A SessionStore for the Claude Agent SDK. The SDK's types are declared here, so the package does not depend on it.
 
-import { check, TEXT } from "./arguments.js";
-import { LOCK } from "./calls.js";
-import { Renewals } from "./claude-renewals.js";
-import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
-import { UserData } from "./claude-user.js";
-import { Conflict, LeaseLost, NotFound } from "./errors.js";
-import { checkOptions, takeNoOptions } from "./options.js";
-import { forwardAbort, sleep } from "./time.js";
-import { percentEncoded } from "./wire.js";
+import { Conflict, LeaseLost, NotFound } from "./base/errors.js";
+import { forwardAbort, sleep } from "./base/time.js";
+import { check, TEXT } from "./core/arguments.js";
+import { LOCK } from "./core/calls.js";
+import { checkOptions, takeNoOptions } from "./core/options.js";
+import { percentEncoded } from "./core/wire.js";
+import { Renewals } from "./claude-agent/renewals.js";
+import { ClaudeTranscript, summaryOf } from "./claude-agent/transcript.js";
+import { UserData } from "./claude-agent/user.js";
 
 export { UserData };
 
@@ -23,10 +23,10 @@ export { UserData };
  * @typedef {object} StoreOptions
  * @property {string} [prefix] The prefix of all log and lease names; "claude/" by default.
  * @property {number} [ttl] A transcript expires this many seconds after its last write or renewal.
- * @property {import("./transport.js").WriteOptions["lease"]} [lease] Guards every write.
+ * @property {import("./core/transport.js").WriteOptions["lease"]} [lease] Guards every write.
  * @property {Fold} [foldSessionSummary] The SDK's function of that name. It enables `listSessionSummaries`.
  */
-/** @typedef {import("./client.js").Client} Client */
+/** @typedef {import("./client/client.js").Client} Client */
 
 /** The store remembers the ids of so many recently used transcripts. */
 const CACHED_TRANSCRIPTS = 1000;
@@ -108,7 +108,7 @@ export class RaftdSessionStore {
 
   /**
    * The streamed replies of a conversation, which need not exist yet.
-   * @param {Omit<SessionKey, "subpath">} key @returns {import("./reply.js").Replies}
+   * @param {Omit<SessionKey, "subpath">} key @returns {import("./replies/reply.js").Replies}
    */
   replies({ projectKey, sessionId }) {
     return this.#client._replies(nameOf(this.#options.prefix, { projectKey, sessionId }), this.#options.ttl);
@@ -183,12 +183,12 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
   #renewals;
 
   /**
-   * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./lease.js").Lease }} options
+   * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./leases/lease.js").Lease }} options
    * @param {Renewals} renewals @param {number} seconds Until the next renewal.
    */
   constructor(client, options, renewals, seconds) {
     super(client, options);
-    /** @type {import("./lease.js").Lease} */
+    /** @type {import("./leases/lease.js").Lease} */
     this.lease = options.lease;
     this.#prefix = options.prefix;
     this.#renewals = renewals;

@@ -170,7 +170,7 @@ test("a write sends its arguments as they were at the call", async () => {
 });
 
 test("errors keep their names when a minifier renames the classes", async () => {
-  const source = readFileSync(new URL("../src/errors.js", import.meta.url), "utf8");
+  const source = readFileSync(new URL("../src/base/errors.js", import.meta.url), "utf8");
   const renamed = source.replace(/^export class (\w+)/gm, ";export const $1 = class a");
   const errors = await import(`data:text/javascript,${encodeURIComponent(renamed)}`);
   for (const [name, Class] of Object.entries(errors)) assert.equal(new Class("1").name, name);

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { execPath } from "node:process";
 import { test } from "node:test";
-import { ClusterNode, nodesOf } from "../src/nodes.js";
-import { rank, Surveyor } from "../src/survey.js";
+import { ClusterNode, nodesOf } from "../src/core/nodes.js";
+import { rank, Surveyor } from "../src/core/survey.js";
 import { inOrder, serve, until } from "./cluster.js";
 
 const URLS = ["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"];

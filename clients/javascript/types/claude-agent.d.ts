@@ -32,9 +32,9 @@ export class RaftdSessionStore {
     user(projectKey: string): UserData;
     /**
      * The streamed replies of a conversation, which need not exist yet.
-     * @param {Omit<SessionKey, "subpath">} key @returns {import("./reply.js").Replies}
+     * @param {Omit<SessionKey, "subpath">} key @returns {import("./replies/reply.js").Replies}
      */
-    replies({ projectKey, sessionId }: Omit<SessionKey, "subpath">): import("./reply.js").Replies;
+    replies({ projectKey, sessionId }: Omit<SessionKey, "subpath">): import("./replies/reply.js").Replies;
     /**
      * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
      * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation. So does
@@ -56,17 +56,17 @@ export class RaftdSessionStore {
 /** The store of one run, as `exclusive` returns it. Its writes fail once another run may hold the conversation. */
 export class ExclusiveSessionStore extends RaftdSessionStore {
     /**
-     * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./lease.js").Lease }} options
+     * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./leases/lease.js").Lease }} options
      * @param {Renewals} renewals @param {number} seconds Until the next renewal.
      */
     constructor(client: Client, options: StoreOptions & {
         prefix: string;
-        lease: import("./lease.js").Lease;
+        lease: import("./leases/lease.js").Lease;
     }, renewals: Renewals, seconds: number);
     /** Aborts when the lease is lost, or the transcript has vanished or moved on. Pass it to `query`, which then stops. */
     abortController: AbortController;
-    /** @type {import("./lease.js").Lease} */
-    lease: import("./lease.js").Lease;
+    /** @type {import("./leases/lease.js").Lease} */
+    lease: import("./leases/lease.js").Lease;
     /** The signal of `abortController`. Its reason is LeaseLost, NotFound or Conflict. */
     get signal(): AbortSignal;
     /** Waits for the appends in flight, restarts each TTL that the run has not, then lets the next run begin. */
@@ -103,12 +103,12 @@ export type StoreOptions = {
     /**
      * Guards every write.
      */
-    lease?: import("./transport.js").WriteOptions["lease"];
+    lease?: import("./core/transport.js").WriteOptions["lease"];
     /**
      * The SDK's function of that name. It enables `listSessionSummaries`.
      */
     foldSessionSummary?: Fold | undefined;
 };
-export type Client = import("./client.js").Client;
-import { UserData } from "./claude-user.js";
-import { Renewals } from "./claude-renewals.js";
+export type Client = import("./client/client.js").Client;
+import { UserData } from "./claude-agent/user.js";
+import { Renewals } from "./claude-agent/renewals.js";
