@@ -8,3 +8,16 @@ export class ReplyEvents {
 }
 export type Outcome = import("./log.js").Outcome;
 export type Format = import("./formats.js").EventSourceFormat | import("./formats.js").AISDKFormat;
+/**
+ * What a reader sees next in the reply's log.
+ */
+export type Step = {
+    kind: "entry";
+    entry: import("../logs/follower.js").StreamEntry;
+} | {
+    kind: "reset";
+} | {
+    kind: "pause";
+} | {
+    kind: "end";
+};
