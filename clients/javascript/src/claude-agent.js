@@ -8,7 +8,7 @@ import { checkOptions, takeNoOptions } from "./core/options.js";
 import { percentEncoded } from "./core/wire.js";
 import { Renewals } from "./claude-agent/renewals.js";
 import { ClaudeTranscript, summaryOf } from "./claude-agent/transcript.js";
-import { UserData } from "./claude-agent/user.js";
+import { sessionIdOf, UserData } from "./claude-agent/user.js";
 
 export { UserData };
 
@@ -102,7 +102,7 @@ export class RaftdSessionStore {
    */
   user(projectKey) {
     const { prefix } = this.#options;
-    const project = `${prefix}${escaped("projectKey", projectKey)}/`;
+    const project = projectOf(prefix, projectKey);
     return new UserData(this.#client, project, (sessionId) => nameOf(prefix, { projectKey, sessionId }));
   }
 
@@ -162,11 +162,11 @@ export class RaftdSessionStore {
 
   /** @param {string} projectKey @param {boolean} withState */
   async #mainLogs(projectKey, withState) {
-    const project = `${this.#options.prefix}${escaped("projectKey", projectKey)}/`;
+    const project = projectOf(this.#options.prefix, projectKey);
     const logs = [];
     for await (const { name, changedAt, state } of this.#client.sessionDetails(project, { state: withState })) {
-      const id = /^([^/]*)\/$/.exec(name.slice(project.length))?.[1];
-      if (id !== undefined) logs.push({ sessionId: decodeURIComponent(id), mtime: Number(changedAt), state });
+      const sessionId = sessionIdOf(project, name);
+      if (sessionId !== null) logs.push({ sessionId, mtime: Number(changedAt), state });
     }
     return logs;
   }
@@ -251,13 +251,15 @@ takeNoOptions(RaftdSessionStore, ["delete"], { isWrite: true, neverCreates: true
 takeNoOptions(ExclusiveSessionStore, ["append"], { isWrite: true });
 takeNoOptions(ExclusiveSessionStore, ["release"], { ...LOCK, neverCreates: true });
 
+/** @param {string} prefix @param {string} projectKey */
+const projectOf = (prefix, projectKey) => `${prefix}${escaped("projectKey", projectKey)}/`;
+
 /** @param {string} prefix @param {SessionKey} key */
 function nameOf(prefix, { projectKey, sessionId, subpath }) {
   if (subpath === "") {
     throw new RangeError(`session ${sessionId}: the subpath is empty. Omit it for the main transcript.`);
   }
-  const main = `${prefix}${escaped("projectKey", projectKey)}/${escaped("sessionId", sessionId)}/`;
-  return main + escaped("subpath", subpath ?? "");
+  return `${projectOf(prefix, projectKey)}${escaped("sessionId", sessionId)}/${escaped("subpath", subpath ?? "")}`;
 }
 
 /**

@@ -45,7 +45,7 @@ export class UserData {
     do {
       const page = await this.#client._newestSessions(this.#prefix, limit - conversations.length, next, { signal });
       for (const { name, state, changedAt } of page.sessions) {
-        const sessionId = this.#idOf(name);
+        const sessionId = sessionIdOf(this.#prefix, name);
         if (sessionId !== null) conversations.push({ sessionId, title: titleOf(state), changedAt });
       }
       next = page.next;
@@ -57,7 +57,8 @@ export class UserData {
    * Up to `limit` entries (50 by default) that contain this text, ignoring case, from the most recently changed
    * conversation on. It is paged like `conversations`. Subagents are omitted. `match` is as in `searchSessions`.
    * @param {string} text
-   * @param {CallOptions & { match?: import("../logs/search.js").MatchMode, limit?: number, after?: string | null }} options
+   * @param {CallOptions & { match?: import("../logs/search.js").MatchMode, limit?: number,
+   *   after?: string | null }} options
    * @returns {Promise<{ matches: import("../logs/search.js").Match[], next: string | null }>}
    */
   async search(text, options = {}) {
@@ -69,7 +70,7 @@ export class UserData {
     do {
       const page = await this.#client._searchPage(text, this.#prefix, limit - matches.length, next, options);
       for (const match of page.matches) {
-        const session = this.#idOf(match.session);
+        const session = sessionIdOf(this.#prefix, match.session);
         if (session !== null) matches.push({ ...match, session });
       }
       next = page.next;
@@ -97,13 +98,13 @@ export class UserData {
   async delete(options = {}) {
     await this.#client.deleteSessions(this.#prefix, checkOptions("UserData.delete", options));
   }
+}
 
-  /**
-   * Null for a log that is not the main one of a conversation.
-   * @param {string} name
-   */
-  #idOf(name) {
-    const id = /^([^/]*)\/$/.exec(name.slice(this.#prefix.length))?.[1];
-    return id === undefined ? null : decodeURIComponent(id);
-  }
+/**
+ * Null for a log that is not the main one of a conversation.
+ * @param {string} prefix That of the user's logs. @param {string} name
+ */
+export function sessionIdOf(prefix, name) {
+  const id = /^([^/]*)\/$/.exec(name.slice(prefix.length))?.[1];
+  return id === undefined ? null : decodeURIComponent(id);
 }

@@ -32,7 +32,9 @@ import { purge } from "./purge.js";
 export class Client {
   #transport;
 
-  /** @param {...(string | URL | import("../core/transport.js").ClientOptions)} nodes Their addresses, then the options. */
+  /**
+   * @param {...(string | URL | import("../core/transport.js").ClientOptions)} nodes Their addresses, then the options.
+   */
   constructor(...nodes) {
     if (nodes.some(Array.isArray)) {
       throw new TypeError("pass the addresses as separate arguments: new Client(...addresses)");

@@ -9,7 +9,10 @@ import { checkOptions } from "../core/options.js";
 const POLL_SECONDS = 0.5;
 const PURGE = { subject: "purge", path: "/v1/purge" };
 
-/** @param {import("../core/transport.js").Transport} transport @param {{ timeout?: number, signal?: AbortSignal }} options */
+/**
+ * @param {import("../core/transport.js").Transport} transport
+ * @param {{ timeout?: number, signal?: AbortSignal }} options
+ */
 export async function purge(transport, options) {
   checkOptions("Client.purge", options);
   const { timeout = 600, signal } = options;

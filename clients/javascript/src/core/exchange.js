@@ -1,10 +1,9 @@
 // One attempt of a call at one node.
 
-import { hasNodeModules } from "../base/runtime.js";
 import { NoAnswer, Watchdog } from "../base/time.js";
 import { blockingFetch } from "../http/blocking-http.js";
 import { trackStream, unblocked } from "../http/browser-streams.js";
-import { ALL_ADDRESSES, mustAvoidProxy, nodeFetch, prefersNodeHttp } from "../http/node-http.js";
+import { ALL_ADDRESSES, nodeFetch, usesNodeHttp } from "../http/node-http.js";
 import { Misdirected, verify } from "./addresses.js";
 import { describe, isErrorPage, isExpected } from "./responses.js";
 import { tokenOf } from "./settings.js";
@@ -217,7 +216,7 @@ export class Exchange {
     const { authority: ca } = this.#credentials;
     const upload = content && "pieces" in content ? content : undefined;
     const bytes = content && !("pieces" in content) ? content : undefined;
-    if (prefersNodeHttp || hasNodeModules && (ca || upload) || mustAvoidProxy(url)) {
+    if (usesNodeHttp(url, ca || upload)) {
       return nodeFetch(url, { ...options, ca }, upload?.pieces(this.#observer) ?? bytes);
     }
     const body = /** @type {BodyInit | undefined} */ (upload?.whole ?? bytes);

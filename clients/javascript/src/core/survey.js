@@ -1,8 +1,7 @@
 // Measures the round trip to each node, so that a client can prefer a near one. No call waits for it.
 
-import { hasNodeModules } from "../base/runtime.js";
 import { forwardAbort } from "../base/time.js";
-import { mustAvoidProxy, nodeFetch, prefersNodeHttp } from "../http/node-http.js";
+import { nodeFetch, usesNodeHttp } from "../http/node-http.js";
 
 /** @typedef {import("./nodes.js").ClusterNode} ClusterNode */
 
@@ -67,7 +66,7 @@ export class Surveyor {
     const stopTimeout = forwardAbort(/** @type {any} */ (AbortSignal).timeout(PROBE_MILLISECONDS), probe);
     const options = { method: "GET", headers: {}, signal: probe.signal };
     try {
-      const response = prefersNodeHttp || hasNodeModules && ca || mustAvoidProxy(url)
+      const response = usesNodeHttp(url, ca)
         ? await nodeFetch(url, { ...options, ca, isBackground: true })
         : await fetch(url, { ...options, cache: "no-store", redirect: "manual" });
       await response.arrayBuffer();

@@ -1,6 +1,6 @@
 // Requests through `node:http`.
 
-import { globalProcess, nodeModule, streamOf } from "../base/runtime.js";
+import { globalProcess, hasNodeModules, nodeModule, streamOf } from "../base/runtime.js";
 
 /** @typedef {{ status: number, headers: Pick<Headers, "get"> }} ResponseHead */
 /** @typedef {ResponseHead & ResponseBody} HttpResponse */
@@ -13,7 +13,7 @@ const { node, undici, bun, deno } = globalProcess?.versions ?? {};
  * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.
  * Other runtimes have a native `fetch`.
  */
-export const prefersNodeHttp = Boolean(undici) && !bun && !deno && parseInt(node) >= 19;
+const prefersNodeHttp = Boolean(undici) && !bun && !deno && parseInt(node) >= 19;
 
 /** Before version 20, Node.js tries only the first address of a name unless it gets these. For localhost that is ::1. */
 export const ALL_ADDRESSES = undici && !bun && !deno && parseInt(node) < 20
@@ -24,8 +24,16 @@ export const ALL_ADDRESSES = undici && !bun && !deno && parseInt(node) < 20
  * Deno's `fetch` would send even this request, with its unencrypted token, to the proxy in HTTP_PROXY.
  * @param {string} url
  */
-export function mustAvoidProxy(url) {
+function mustAvoidProxy(url) {
   return Boolean(deno) && url.startsWith("http:") && THIS_MACHINE.includes(new URL(url).hostname);
+}
+
+/**
+ * Whether a request goes through `nodeFetch` instead of `fetch`.
+ * @param {string} url @param {unknown} needsMore True for a request with an authority or a streamed body.
+ */
+export function usesNodeHttp(url, needsMore) {
+  return prefersNodeHttp || (hasNodeModules && Boolean(needsMore)) || mustAvoidProxy(url);
 }
 
 /** @type {Record<string, string | undefined>} The functions of `node:zlib` by Content-Encoding. */

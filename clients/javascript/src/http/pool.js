@@ -15,7 +15,7 @@ export class Pool {
 }
 
 /** A fixed number of slots with a first-in, first-out queue. */
-export class Lane {
+class Lane {
   #free;
   /** @type {Waiter | undefined} The queue is a linked list. It is empty while a slot is free. */
   #first;

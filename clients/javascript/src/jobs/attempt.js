@@ -63,7 +63,10 @@ export class Attempt {
   #settle;
   #timer = 0;
 
-  /** @param {import("./worker.js").Context} context @param {any} claimed @param {import("../base/time.js").Deadline} deadline */
+  /**
+   * @param {import("./worker.js").Context} context @param {any} claimed
+   * @param {import("../base/time.js").Deadline} deadline
+   */
   constructor({ transport, queue }, claimed, deadline) {
     this.claimed = claimed;
     this.deadline = deadline;

@@ -69,13 +69,13 @@ export class Lease {
 
   /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
   get signal() {
-    if (this.#deadline.left === 0) this.#lose();
+    if (this.#deadline.left === 0) this._lose();
     return this.#loss.signal;
   }
 
   /** False once the lease is lost or released. */
   get isHeld() {
-    if (this.#deadline.left === 0) this.#lose();
+    if (this.#deadline.left === 0) this._lose();
     return !this.#isOver;
   }
 
@@ -124,7 +124,7 @@ export class Lease {
     try {
       return await write({ "If-Lease": this.claim });
     } catch (error) {
-      if (error instanceof LeaseLost) this.#lose(error);
+      if (error instanceof LeaseLost) this._lose(error);
       throw error;
     }
   }
@@ -134,7 +134,10 @@ export class Lease {
    * @param {unknown} [cause]
    */
   _lose(cause) {
-    this.#lose(cause);
+    if (this.#isOver) return;
+    this.#stop();
+    if (this.#awaitsRenewal) cause ??= new Unavailable(`renew lease ${this.name}: no node completed it in time.`);
+    this.#loss.abort(new LeaseLost(`lease ${this.name}: another owner may hold it now. Stop the work.`, { cause }));
   }
 
   /** Not part of the public API. For a lease that was never started: it is no longer held, and cannot be lost. */
@@ -158,7 +161,7 @@ export class Lease {
    */
   #abandon(cause) {
     if (!this.isHeld) return;
-    this.#lose(cause);
+    this._lose(cause);
     this.#sendRelease();
   }
 
@@ -174,7 +177,7 @@ export class Lease {
         this._extend(await renew(this.#transport, this.name, this.token, seconds, { timeLimit: left }, signal));
         this.#awaitsRenewal = false;
       } catch (error) {
-        if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this.#lose(error);
+        if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this._lose(error);
       }
     }
   }
@@ -185,14 +188,6 @@ export class Lease {
    */
   _extend(deadline) {
     if (this.isHeld && deadline.left > this.#deadline.left) this.#deadline = deadline;
-  }
-
-  /** @param {unknown} [cause] */
-  #lose(cause) {
-    if (this.#isOver) return;
-    this.#stop();
-    if (this.#awaitsRenewal) cause ??= new Unavailable(`renew lease ${this.name}: no node completed it in time.`);
-    this.#loss.abort(new LeaseLost(`lease ${this.name}: another owner may hold it now. Stop the work.`, { cause }));
   }
 }
 

@@ -9,7 +9,7 @@ import { writeBody } from "./entries.js";
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./entries.js").Written} Written */
 /** @typedef {import("../core/transport.js").Transport} Transport */
-/** @typedef {import("../core/transport.js").RetriedOptions & import("../core/transport.js").Guard & { truncate?: number }} Options */
+/** @typedef {import("../core/transport.js").RetriedOptions & { truncate?: number }} Options */
 
 const MAX_ENTRIES = 1000;
 /** Of a part with more than one entry, in UTF-16 code units. */

@@ -64,7 +64,9 @@ export class Writer {
     this.#idleSeconds = idleSeconds;
     this.#failure = failure;
     onAbort(failure.signal, () => this.#advance());
-    /** @type {import("../leases/lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
+    /**
+     * @type {import("../leases/lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it.
+     */
     this.lease = binding.lease;
     /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
     this.nextIndex = binding.head.nextIndex;

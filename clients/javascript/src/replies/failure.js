@@ -1,4 +1,4 @@
-// Decides whether a failed reply may open again. The record of a failure is that of Python's `reply_failure.py`.
+// Decides whether a failed reply may open again. The Python client stores the same record of a failure.
 
 import { stringify } from "../base/json.js";
 import { findKey } from "../kv/keys.js";

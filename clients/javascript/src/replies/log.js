@@ -1,4 +1,4 @@
-// The steps of a reply that any process may take, and repeat after a crash. The layout is that of Python's `_replies.py`.
+// The steps of a reply that any process may take, and repeat after a crash. Python stores the same layout.
 //
 // Closing the reply's log decides how the reply ends. Settling then copies the result into the conversation, in the write
 // that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that

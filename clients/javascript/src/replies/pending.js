@@ -1,4 +1,4 @@
-// Messages that wait for a job to pass them to the agent framework. The layout is that of Python's `_pending.py`.
+// Messages that wait for a job to pass them to the agent framework. Python stores the same layout.
 
 import { uniqueId } from "../core/ids.js";
 

@@ -15,10 +15,11 @@ import { Start } from "./start.js";
 import { awaitTurn } from "./turn.js";
 
 /** @typedef {import("./log.js").Outcome} Outcome */
-/** @typedef {import("../logs/entries.js").Changes & { append?: (import("../logs/entries.js").NewEntry | object)[] }} Question */
+/** @typedef {import("../logs/entries.js").NewEntry} NewEntry */
+/** @typedef {import("../logs/entries.js").Changes & { append?: (NewEntry | object)[] }} Question */
 /**
- * @typedef {Question & import("../core/transport.js").Guard & { ifExists?: boolean, keepPartial?: boolean, timeout?: number,
- *   logTtl?: number, job?: import("./new-job.js").NewJob | null }} StartOptions
+ * @typedef {Question & import("../core/transport.js").Guard & { ifExists?: boolean, keepPartial?: boolean,
+ *   timeout?: number, logTtl?: number, job?: import("./new-job.js").NewJob | null }} StartOptions
  */
 /**
  * @typedef {object} JobOptions

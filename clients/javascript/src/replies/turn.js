@@ -8,7 +8,7 @@ import { isUnattended } from "./outcomes.js";
 const TURN_SECONDS = 1;
 
 /** A queued job frees its worker for the job that it waits for. The queue runs it again, and counts no attempt. */
-export class Postponed extends Unavailable {}
+class Postponed extends Unavailable {}
 
 /**
  * Waits until the reply is the current one, and returns false if it has ended instead. Throws Postponed if the job

@@ -7,7 +7,8 @@ import { takeNoOptions } from "../core/options.js";
 import { keyOf, keyValueOf } from "../kv/keys.js";
 import { entryOf } from "../logs/entries.js";
 
-/** @typedef {{ id: string, revision: import("../base/json.js").Integer }} Place A feed with `after: id` resumes after it. */
+/** @typedef {import("../base/json.js").Integer} Integer */
+/** @typedef {{ id: string, revision: Integer }} Place A feed with `after: id` resumes after it. */
 /**
  * @typedef {Place & ({ type: "put" } & import("../kv/keys.js").KeyValue
  *   | { type: "delete", key: string, expired: boolean })} KeyChange
@@ -22,7 +23,7 @@ import { entryOf } from "../logs/entries.js";
  *   | { type: "heap_tags", heap: string, tags: Record<string, string> | null }
  *   | { type: "heap_write", heap: string, size: number }
  *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if since removed or changed.
- * @typedef {{ fromRevision?: import("../base/json.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
+ * @typedef {{ fromRevision?: Integer, after?: string, signal?: AbortSignal }} FeedOptions
  */
 
 /** @type {import("../core/transport.js").Request} */

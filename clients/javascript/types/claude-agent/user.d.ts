@@ -1,3 +1,8 @@
+/**
+ * Null for a log that is not the main one of a conversation.
+ * @param {string} prefix That of the user's logs. @param {string} name
+ */
+export function sessionIdOf(prefix: string, name: string): string | null;
 /** @typedef {{ sessionId: string, title: string | null, changedAt: Date | null }} ConversationInfo */
 /** @typedef {import("../core/transport.js").CallOptions} CallOptions */
 /** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes do not use the store's lease. */
@@ -26,7 +31,8 @@ export class UserData {
      * Up to `limit` entries (50 by default) that contain this text, ignoring case, from the most recently changed
      * conversation on. It is paged like `conversations`. Subagents are omitted. `match` is as in `searchSessions`.
      * @param {string} text
-     * @param {CallOptions & { match?: import("../logs/search.js").MatchMode, limit?: number, after?: string | null }} options
+     * @param {CallOptions & { match?: import("../logs/search.js").MatchMode, limit?: number,
+     *   after?: string | null }} options
      * @returns {Promise<{ matches: import("../logs/search.js").Match[], next: string | null }>}
      */
     search(text: string, options?: import("../core/transport.js").CallOptions & {

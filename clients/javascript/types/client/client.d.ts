@@ -10,7 +10,9 @@
 /** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 /** A client of a cluster. A call fails over to another node when one fails. All durations are in seconds. */
 export class Client {
-    /** @param {...(string | URL | import("../core/transport.js").ClientOptions)} nodes Their addresses, then the options. */
+    /**
+     * @param {...(string | URL | import("../core/transport.js").ClientOptions)} nodes Their addresses, then the options.
+     */
     constructor(...nodes: (string | URL | import("../core/transport.js").ClientOptions)[]);
     /**
      * Returns the key's value and revision, or null if the key does not exist.

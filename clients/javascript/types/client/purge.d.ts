@@ -1,4 +1,7 @@
-/** @param {import("../core/transport.js").Transport} transport @param {{ timeout?: number, signal?: AbortSignal }} options */
+/**
+ * @param {import("../core/transport.js").Transport} transport
+ * @param {{ timeout?: number, signal?: AbortSignal }} options
+ */
 export function purge(transport: import("../core/transport.js").Transport, options: {
     timeout?: number | undefined;
     signal?: AbortSignal | undefined;

@@ -1,8 +1,8 @@
 /**
- * Deno's `fetch` would send even this request, with its unencrypted token, to the proxy in HTTP_PROXY.
- * @param {string} url
+ * Whether a request goes through `nodeFetch` instead of `fetch`.
+ * @param {string} url @param {unknown} needsMore True for a request with an authority or a streamed body.
  */
-export function mustAvoidProxy(url: string): boolean;
+export function usesNodeHttp(url: string, needsMore: unknown): boolean;
 /**
  * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
  * @param {string} url
@@ -22,11 +22,6 @@ export function nodeFetch(url: string, { signal, isBackground, ...options }: {
 /** @typedef {ResponseHead & ResponseBody} HttpResponse */
 /** @typedef {{ body: ReadableStream<Uint8Array> | null, arrayBuffer(): Promise<ArrayBuffer> }} ResponseBody */
 export const THIS_MACHINE: string[];
-/**
- * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.
- * Other runtimes have a native `fetch`.
- */
-export const prefersNodeHttp: boolean;
 /** Before version 20, Node.js tries only the first address of a name unless it gets these. For localhost that is ::1. */
 export const ALL_ADDRESSES: {
     autoSelectFamily: boolean;

@@ -6,8 +6,27 @@ export class Pool {
     uploads: Lane;
     downloads: Lane;
 }
+/** @typedef {{ admit?: (slot: Slot) => void, next?: Waiter }} Waiter Without `admit` it has given up. */
+/** The right to have one request in flight. */
+export class Slot {
+    /** @param {() => void} [release] */
+    constructor(release?: (() => void) | undefined);
+    /** May be called more than once. */
+    release(): void;
+    /** The transfer now waits for the caller's code, which may itself be waiting for a queued transfer. */
+    pause(): void;
+    resume(): void;
+    #private;
+}
+/**
+ * Without `admit` it has given up.
+ */
+export type Waiter = {
+    admit?: ((slot: Slot) => void) | undefined;
+    next?: Waiter | undefined;
+};
 /** A fixed number of slots with a first-in, first-out queue. */
-export class Lane {
+declare class Lane {
     /** @param {number} size */
     constructor(size: number);
     /** A slot, if one is free now. */
@@ -35,22 +54,4 @@ export class Lane {
     };
     #private;
 }
-/** @typedef {{ admit?: (slot: Slot) => void, next?: Waiter }} Waiter Without `admit` it has given up. */
-/** The right to have one request in flight. */
-export class Slot {
-    /** @param {() => void} [release] */
-    constructor(release?: (() => void) | undefined);
-    /** May be called more than once. */
-    release(): void;
-    /** The transfer now waits for the caller's code, which may itself be waiting for a queued transfer. */
-    pause(): void;
-    resume(): void;
-    #private;
-}
-/**
- * Without `admit` it has given up.
- */
-export type Waiter = {
-    admit?: ((slot: Slot) => void) | undefined;
-    next?: Waiter | undefined;
-};
+export {};

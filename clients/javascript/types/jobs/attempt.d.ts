@@ -26,7 +26,10 @@ export class Job {
     #private;
 }
 export class Attempt {
-    /** @param {import("./worker.js").Context} context @param {any} claimed @param {import("../base/time.js").Deadline} deadline */
+    /**
+     * @param {import("./worker.js").Context} context @param {any} claimed
+     * @param {import("../base/time.js").Deadline} deadline
+     */
     constructor({ transport, queue }: import("./worker.js").Context, claimed: any, deadline: import("../base/time.js").Deadline);
     claimed: any;
     deadline: import("../base/time.js").Deadline;

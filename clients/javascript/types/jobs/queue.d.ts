@@ -23,7 +23,8 @@ export class Queue {
      * Queues a job with JSON `data`, which is due after `delay`. `id` is random by default. Returns false, and stores
      * nothing, if a job with this id is waiting, delayed or running. With `replace` it takes that job's place, and starts
      * only after a running attempt has ended. So a job can schedule its own next run.
-     * @param {unknown} data @param {NewJobOptions & { replace?: boolean } & import("../core/transport.js").RetriedOptions} [options]
+     * @param {unknown} data
+     * @param {NewJobOptions & { replace?: boolean } & import("../core/transport.js").RetriedOptions} [options]
      */
     add(data: unknown, options?: (import("../replies/new-job.js").NewJobOptions & {
         replace?: boolean | undefined;

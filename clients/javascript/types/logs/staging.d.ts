@@ -10,7 +10,7 @@ export function isTooLarge(error: unknown): error is InvalidRequest;
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Written = import("./entries.js").Written;
 export type Transport = import("../core/transport.js").Transport;
-export type Options = import("../core/transport.js").RetriedOptions & import("../core/transport.js").Guard & {
+export type Options = import("../core/transport.js").RetriedOptions & {
     truncate?: number;
 };
 import { InvalidRequest } from "../base/errors.js";

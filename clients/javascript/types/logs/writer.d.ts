@@ -10,7 +10,9 @@ export class Writer {
      * @param {AbortController} failure
      */
     constructor(binding: Binding, interval: number, idleSeconds: number, failure: AbortController);
-    /** @type {import("../leases/lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
+    /**
+     * @type {import("../leases/lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it.
+     */
     lease: import("../leases/lease.js").Lease;
     /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
     nextIndex: number;

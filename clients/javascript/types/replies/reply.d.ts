@@ -99,8 +99,9 @@ export class Replies {
     #private;
 }
 export type Outcome = import("./log.js").Outcome;
+export type NewEntry = import("../logs/entries.js").NewEntry;
 export type Question = import("../logs/entries.js").Changes & {
-    append?: (import("../logs/entries.js").NewEntry | object)[];
+    append?: (NewEntry | object)[];
 };
 export type StartOptions = Question & import("../core/transport.js").Guard & {
     ifExists?: boolean;

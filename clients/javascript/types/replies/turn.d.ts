@@ -4,7 +4,3 @@
  * @param {import("./log.js").ReplyLog} reply @param {boolean} isQueued @param {AbortSignal} signal
  */
 export function awaitTurn(reply: import("./log.js").ReplyLog, isQueued: boolean, signal: AbortSignal): Promise<boolean>;
-/** A queued job frees its worker for the job that it waits for. The queue runs it again, and counts no attempt. */
-export class Postponed extends Unavailable {
-}
-import { Unavailable } from "../base/errors.js";

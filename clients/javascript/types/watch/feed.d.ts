@@ -19,12 +19,13 @@ export class Feed<T extends Change> {
     [Symbol.asyncIterator](): AsyncGenerator<T, void>;
     #private;
 }
+export type Integer = import("../base/json.js").Integer;
 /**
  * A feed with `after: id` resumes after it.
  */
 export type Place = {
     id: string;
-    revision: import("../base/json.js").Integer;
+    revision: Integer;
 };
 export type KeyChange = Place & ({
     type: "put";
@@ -78,7 +79,7 @@ export type Change = KeyChange | (Place & ({
     heap: string;
 }));
 export type FeedOptions = {
-    fromRevision?: import("../base/json.js").Integer;
+    fromRevision?: Integer;
     after?: string;
     signal?: AbortSignal;
 };
