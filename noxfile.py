@@ -39,7 +39,6 @@ TOOLS = [
     ("fuzzing", "prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2", None),
     ("mutants", "prove mutants", "prove mutants --rotate 4", None),
     ("faults", "prove torture --minutes 30", None, OPTIMIZED),
-    ("faults", "prove grow", None, OPTIMIZED),
     ("soak", "prove month", "prove month --minutes 0 --seed 1", OPTIMIZED),
     ("soak", "prove stalls", None, OPTIMIZED),
     ("soak", "prove bounded --gib 10", None, OPTIMIZED),

@@ -15,7 +15,6 @@ extended = pytest.mark.extended
         pytest.param("torture --minutes 1 --seed 1", marks=extended),
         pytest.param("stalls --short --seed 1", marks=extended),
         pytest.param("bounded --short", marks=extended),
-        pytest.param("grow --seconds 1 --untimed", marks=extended),
         pytest.param("sim --runs 2 --jobs 1", marks=extended),
         pytest.param("released", marks=pytest.mark.smoke),
         "mutants --check",
