@@ -4,6 +4,7 @@ import os
 import socket
 import time
 from pathlib import Path
+from select import select
 
 import pytest
 from testbed.links import Link, Network
@@ -40,6 +41,21 @@ def test_packets_are_delayed_counted_and_kept_in_order(network, sockets):
     # Load can only add time.
     assert time.monotonic() - began >= 0.1 + 0.32
     assert (network.received_bytes(other), network.received_bytes(one)) == (40_000, 0)
+
+
+def test_a_held_direction_delivers_its_bytes_and_their_end_later(network, cleanup):
+    one, other, _ = network.sites
+    network.set_one_way(one, other, Link(), is_held=True)
+    with network.namespace(other).entered():
+        listener = cleanup.enter_context(socket.create_server((other.host, PORT)))
+    with network.namespace(one).entered(), socket.create_connection((other.host, PORT), 60) as sender:
+        recipient = cleanup.enter_context(listener.accept()[0])
+        sender.sendall(b"held")
+        recipient.sendall(b"passed")
+        assert sender.recv(10) == b"passed"
+    assert select([recipient], [], [], 0.5)[0] == []
+    network.set_one_way(one, other, Link())
+    assert (recipient.recv(10), recipient.recv(10)) == (b"held", b"")
 
 
 def test_a_network_leaves_nothing_behind():

@@ -12,7 +12,7 @@ extended = pytest.mark.extended
 @pytest.mark.parametrize(
     "command",
     [
-        pytest.param("torture --minutes 1 --seed 1", marks=extended),
+        pytest.param("torture --minutes 1 --seed 1", marks=pytest.mark.root),
         pytest.param("stalls --short --seed 1", marks=extended),
         pytest.param("bounded --short", marks=extended),
         pytest.param("sim --runs 2 --jobs 1", marks=extended),

@@ -12,7 +12,7 @@ import shutil
 import subprocess
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
-from itertools import combinations
+from itertools import combinations, permutations
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -82,6 +82,7 @@ class _SharedLink(ctypes.Structure):
         ("bits_per_second", ctypes.c_int64),
         ("loss_per_million", ctypes.c_int64),
         ("is_cut", ctypes.c_int64),
+        ("is_held", ctypes.c_int64),
         ("sent_bytes", ctypes.c_int64),
         ("max_lateness_ns", ctypes.c_int64),
     ]
@@ -138,13 +139,19 @@ class Network:
 
     def set(self, one: Site, other: Site, link: Link) -> None:
         """Both directions. Packets on their way keep their times."""
+        self.set_one_way(one, other, link)
+        self.set_one_way(other, one, link)
+
+    def set_one_way(self, sender: Site, recipient: Site, link: Link, is_held: bool = False) -> None:
+        """While the direction is held, connections open, but the sender's bytes and resets wait on the link."""
         queue_ms = max(link.rtt_ms, MIN_QUEUE_MS) if link.queue_ms is None else link.queue_ms
-        for shared in self._both(_number(one), _number(other)):
-            shared.delay_ns = round(link.rtt_ms / 2 * 1e6)
-            shared.jitter_ns = round(link.jitter_ms * 1e6)
-            shared.queue_ns = round(queue_ms * 1e6)
-            shared.bits_per_second = round(link.mbit * 1e6)
-            shared.loss_per_million = round(link.loss_percent * 1e4)
+        shared = self._table[_number(sender)][_number(recipient)]
+        shared.delay_ns = round(link.rtt_ms / 2 * 1e6)
+        shared.jitter_ns = round(link.jitter_ms * 1e6)
+        shared.queue_ns = round(queue_ms * 1e6)
+        shared.bits_per_second = round(link.mbit * 1e6)
+        shared.loss_per_million = round(link.loss_percent * 1e4)
+        shared.is_held = is_held
 
     def set_all(self, link: Link) -> None:
         for one, other in combinations(self.sites, 2):
@@ -159,14 +166,16 @@ class Network:
     def isolate(self, *sites: Site) -> None:
         """Drops all packets from and to these hosts, also those of clients, and reconnects all other hosts."""
         isolated = set(map(_number, sites))
-        for one, other in combinations(range(self._count + 1), 2):
-            for shared in self._both(one, other):
-                shared.is_cut = one in isolated or other in isolated
+        for sender, recipient in permutations(range(self._count + 1), 2):
+            self._table[sender][recipient].is_cut = sender in isolated or recipient in isolated
 
     def cut(self, one: Site, other: Site) -> None:
         """Drops all packets between two hosts, until the next call of `isolate`."""
-        for shared in self._both(_number(one), _number(other)):
-            shared.is_cut = True
+        self.cut_one_way(one, other)
+        self.cut_one_way(other, one)
+
+    def cut_one_way(self, sender: Site, recipient: Site) -> None:
+        self._table[_number(sender)][_number(recipient)].is_cut = True
 
     def received_bytes(self, site: Site) -> int:
         """Of the IP packets that the other hosts have sent to one, without those that were dropped."""
@@ -180,9 +189,6 @@ class Network:
     def max_lateness_ms(self) -> float:
         """The longest that the machine's load has held up a packet."""
         return max(shared.max_lateness_ns for row in self._table for shared in row) / 1e6
-
-    def _both(self, one: int, other: int) -> tuple[_SharedLink, _SharedLink]:
-        return self._table[one][other], self._table[other][one]
 
     def _start_relay(self, devices: list[int], stack: ExitStack) -> None:
         table_type = _SharedLink * len(devices) * len(devices)

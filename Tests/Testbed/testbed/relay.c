@@ -4,9 +4,10 @@
 // All arguments are open descriptors. TABLE is a file of links, by sender and recipient, which both programs map.
 // Host 0 has the first device. The relay prints a line when it is ready, and exits when its stdin is closed.
 //
-// 10.77.1.N is host N. All other addresses belong to host 0, but packets to 10.77.2.N cross the link to host N first:
-// a proxy for that host can listen there.
+// 10.77.1.N is host N, and 10.77.0.1 is host 0.
 
+#include <netinet/ip.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -34,6 +35,7 @@ typedef struct {
     int64_t bits_per_second;  // 0 is unlimited.
     int64_t loss_per_million;
     int64_t is_cut;
+    int64_t is_held;  // TCP's data, FIN and RST wait on the link. Handshakes and acknowledgments pass.
     // The relay writes these.
     int64_t sent_bytes;
     int64_t max_lateness_ns;
@@ -57,7 +59,7 @@ typedef struct {
 static int host_count;
 static struct pollfd inputs[MAX_HOSTS + 1];  // The devices, then stdin.
 static volatile Link *links;
-static Flight flights[MAX_HOSTS * MAX_HOSTS];
+static Flight flights[2 * MAX_HOSTS * MAX_HOSTS];  // For each link the moving packets, then the held ones.
 
 static void fail(const char *what) {
     perror(what);
@@ -70,6 +72,15 @@ static int64_t now_ns(void) {
     return time.tv_sec * 1000000000LL + time.tv_nsec;
 }
 
+static int is_part_of_stream(const uint8_t *bytes, size_t size) {
+    struct iphdr ip;
+    struct tcphdr tcp;
+    memcpy(&ip, bytes, sizeof ip);
+    if (ip.protocol != IPPROTO_TCP || size < 4u * ip.ihl + sizeof tcp) return 0;
+    memcpy(&tcp, bytes + 4 * ip.ihl, sizeof tcp);
+    return tcp.fin || tcp.rst || size > 4u * (ip.ihl + tcp.doff);
+}
+
 // Puts a packet on its link, unless it is lost or the queue is full.
 static void enqueue(int sender, const uint8_t *bytes, size_t size) {
     if (size < IP_HEADER_BYTES || bytes[0] >> 4 != 4) return;
@@ -77,7 +88,7 @@ static void enqueue(int sender, const uint8_t *bytes, size_t size) {
     int recipient = destination[2] == 0 ? 0 : destination[3];
     if (recipient >= host_count) return;
     volatile Link *link = &links[sender * host_count + recipient];
-    Flight *flight = &flights[sender * host_count + recipient];
+    Flight *flight = &flights[2 * (sender * host_count + recipient)];
 
     int64_t now = now_ns();
     if (flight->busy_until_ns < now) flight->busy_until_ns = now;
@@ -91,9 +102,10 @@ static void enqueue(int sender, const uint8_t *bytes, size_t size) {
     if (packet == NULL) fail("relay: malloc");
     packet->next = NULL;
     packet->due_ns = flight->busy_until_ns + link->delay_ns + (int64_t)(drand48() * link->jitter_ns);
-    packet->device = inputs[destination[2] == 1 ? recipient : 0].fd;
+    packet->device = inputs[recipient].fd;
     packet->size = size;
     memcpy(packet->bytes, bytes, size);
+    if (link->is_held && is_part_of_stream(bytes, size)) flight++;
     if (flight->first == NULL) {
         flight->first = packet;
     } else {
@@ -117,12 +129,15 @@ static void receive(int sender) {
 static int64_t deliver(void) {
     int64_t now = now_ns();
     int64_t sleep_ns = MAX_SLEEP_NS;
-    for (int index = 0; index < host_count * host_count; index++) {
+    for (int index = 0; index < 2 * host_count * host_count; index++) {
+        volatile Link *link = &links[index / 2];
         Flight *flight = &flights[index];
+        int has_held_packets = index % 2;
+        if (has_held_packets && link->is_held) continue;
         while (flight->first != NULL && flight->first->due_ns <= now) {
             Packet *packet = flight->first;
             int64_t lateness_ns = now - packet->due_ns;
-            if (lateness_ns > links[index].max_lateness_ns) links[index].max_lateness_ns = lateness_ns;
+            if (!has_held_packets && lateness_ns > link->max_lateness_ns) link->max_lateness_ns = lateness_ns;
             if (write(packet->device, packet->bytes, packet->size) < 0) perror("relay: a packet is lost");
             flight->first = packet->next;
             free(packet);

@@ -4,40 +4,44 @@ Five nodes, and two more that come and go, under everything at once: SIGKILL, SI
 delays, reset and refused connections, full disks, wiped disks, joins, leaves and transfers, while clients at all nodes
 put, swap, delete, read, list, watch, append to session logs and fork them, tag heaps, and repeat themselves, also at
 several nodes at once. Exit status 1 if a history of theirs is impossible, nodes differ, a node ends by itself, or they
-do not come together again.
+do not come together again. Needs root.
 """
 
 import argparse
+import os
 import random
 import shutil
+import sys
 from pathlib import Path
 
-from testbed.links import parse_link
+from testbed import namespaces
+from testbed.links import Link, parse_link
 from testbed.node import NodeFailure
+from testbed.packages import require_debian
+from testbed.partial_failures.faults import PACKAGES
 from testbed.programs import Programs, find_simulator
 from testbed.running import Arguments, fresh_folder, run
 
 from tools.torture import summary
-from tools.torture.network import has_disks, has_network, seclude
 from tools.torture.state import State
 from tools.torture.torture import NODES, Torture
 
 FOUNDERS = 5
+HAS_OWN_MOUNTS = "TORTURE_HAS_OWN_MOUNTS"
 
 
 def main() -> int:
     options = parse()
+    if obstacle := namespaces.obstacle():
+        raise NodeFailure(obstacle)
+    if HAS_OWN_MOUNTS not in os.environ:
+        require_debian(*PACKAGES)
+        # The kernel then unmounts the disks even if the run is killed.
+        os.execvpe("unshare", ["unshare", "--mount", *sys.orig_argv], os.environ | {HAS_OWN_MOUNTS: "1"})
     programs, simulator = Programs.find(), find_simulator()
-    seclude()
     path = options.state or fresh_folder("torture") / "state.json"
     state = open_state(path, options)
-    where = "in network namespaces" if has_network() else "on loopback, so no packet is lost"
-    where += ", each on a disk of its own" if has_disks() else ", without full disks: those take root"
-    where += f", on links of {options.links}" if options.links else ""
-    print(
-        f"seed {state.seed}; nodes {where}; all is in {state.data}; go on after an interruption with --state {path}",
-        flush=True,
-    )
+    print(f"seed {state.seed}; all is in {state.data}; go on after an interruption with --state {path}", flush=True)
     torture = Torture(programs, simulator, state, path, options.rate, options.links)
     try:
         torture.run()
@@ -93,8 +97,8 @@ def parse() -> argparse.Namespace:
         "--state", type=Path, metavar="FILE", help="where progress is kept (default: a temporary folder)"
     )
     parser.add_argument("--rate", type=float, default=700, metavar="R", help="operations a second (default: 700)")
-    text = "the round trip in ms and the rate in Mbit/s between the nodes; needs root (default: no limit)"
-    parser.add_argument("--links", type=parse_link, metavar="RTT,MBIT", help=text)
+    text = "the round trip in ms and the rate in Mbit/s between the nodes (default: no limit)"
+    parser.add_argument("--links", type=parse_link, default=Link(), metavar="RTT,MBIT", help=text)
     return parser.parse_args()
 
 

@@ -85,7 +85,6 @@ class Epoch:
         self.machines.check()
         self.clients.check()
         self.roster.step()
-        self.links.set_down(self.machines.down)
         self.availability.look(self.machines, self.roster, self.links)
 
     def calm(self) -> None:

@@ -24,23 +24,16 @@ TRANSFER_SECONDS = 3.0
 class Faults:
     """The kinds are the names of the public methods."""
 
-    def __init__(self, machines: Machines, roster: Roster, links: Links, founders: int, has_cables: bool):
+    def __init__(self, machines: Machines, roster: Roster, links: Links, founders: int):
         self.machines = machines
         self.roster = roster
         self.links = links
         self.founders = founders
-        self.has_cables = has_cables
 
     @staticmethod
-    def kinds(has_cables: bool, has_disks: bool) -> list[str]:
-        """The kinds that are possible here."""
+    def kinds() -> list[str]:
         names = [name for name in vars(Faults) if not name.startswith("_") and name not in ("kinds", "begin")]
-        return [
-            name.replace("_", " ")
-            for name in names
-            if (has_cables or name != "unplug_a_node")
-            and (has_disks or "disk_full" not in name and "disks_full" not in name)
-        ]
+        return [name.replace("_", " ") for name in names]
 
     def begin(self, fault: Fault) -> tuple[str | None, End]:
         """Begins a fault. Returns its victims in words, or None when it is not possible now; and the function that ends
@@ -153,12 +146,12 @@ class Faults:
         """A port that refuses although its node lives, and all that was open is reset."""
         node = self._anyone(dice)
         result = self._put(fault, node.node_id, LinkFault(refused={node.node_id}))
-        self.links.reset(sorted(_from([node], self._others(node))))
+        self.links.reset(node)
         return result
 
     def reset_connections(self, _: Fault, dice: random.Random) -> Begun:
         node = self._anyone(dice)
-        self.links.reset(sorted(_from([node], self._others(node))))
+        self.links.reset(node)
         return node.node_id, None
 
     def delay_all(self, fault: Fault, dice: random.Random) -> Begun:
@@ -189,13 +182,13 @@ class Faults:
         return nodes
 
     def _cut(self, fault: Fault, dice: random.Random, words: str, pairs: set[Pair]) -> Begun:
-        """Cuts links by a proxy that holds what it gets, or by packets that do not arrive."""
-        if self.has_cables and dice.random() < 0.5:
+        """Cuts links by holding their bytes, or by dropping their packets."""
+        if dice.random() < 0.5:
             return self._put(fault, f"{words}, no packets", LinkFault(swallowed=pairs))
         return self._put(fault, words, LinkFault(held=pairs))
 
     def _delay(self, fault: Fault, words: str, pairs: set[Pair], seconds: float) -> Begun:
-        return self._put(fault, words, LinkFault(delays={pair: (seconds, seconds / 2) for pair in pairs}))
+        return self._put(fault, words, LinkFault(delays=dict.fromkeys(pairs, seconds)))
 
     def _put(self, fault: Fault, words: str, link_fault: LinkFault) -> Begun:
         self.links.put(fault.number, link_fault)

@@ -1,14 +1,14 @@
 """The links between the nodes: the sum of the faults under way."""
 
-from dataclasses import dataclass, field
-from pathlib import Path
+import subprocess
+from dataclasses import dataclass, field, replace
+from itertools import permutations
 
-from testbed.cluster import Cluster
-
-from .helper import Helper
-from .network import Network, SecludedNetwork
+from testbed.links import CLUSTER_PORT, HUB, Link, Network
+from testbed.node import Node
 
 Pair = tuple[str, str]
+REJECTION = f"ip saddr != {HUB} tcp dport {CLUSTER_PORT} reject with tcp reset"
 
 
 @dataclass
@@ -16,86 +16,60 @@ class LinkFault:
     """One fault's share. Pairs are of a sender and a recipient."""
 
     held: set[Pair] = field(default_factory=set)
-    """Nothing comes through the proxy before it ends."""
+    """Connections open, but their bytes arrive only when the fault ends."""
     swallowed: set[Pair] = field(default_factory=set)
     """No packet arrives."""
     unplugged: set[str] = field(default_factory=set)
     refused: set[str] = field(default_factory=set)
-    """Nodes whose ports refuse connections."""
-    delays: dict[Pair, tuple[float, float]] = field(default_factory=dict)
-    """Seconds, and how many more at random."""
-
-    def cuts(self) -> set[Pair]:
-        return self.held | self.swallowed
+    """Nodes whose ports refuse the connections of peers."""
+    delays: dict[Pair, float] = field(default_factory=dict)
+    """In seconds. Up to half as much is added at random."""
 
 
 class Links:
-    """Drives the proxy and the network."""
-
-    def __init__(self, cluster: Cluster, network: Network, log: Path):
-        self.network = network
-        self.faults: dict[int, LinkFault] = {}
-        self.down: set[str] = set()
-        """Nodes whose processes are gone, so that their ports refuse."""
-        sites = {
-            node.node_id: {
-                "node": [node.site.host, node.cluster_port],
-                "listen": network.listener(node.node_id),
-                "source": network.source(node.node_id),
-            }
-            for node in cluster.nodes
-        }
-        self._proxy = Helper("proxy.py", sites, log)
-        self._proxy.hear()
-
-    def __enter__(self) -> "Links":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._proxy.kill()
+    def __init__(self, nodes: list[Node], network: Network, link: Link):
+        """`link` applies where there is no fault."""
+        self._sites = {node.node_id: node.site for node in nodes}
+        self._network = network
+        self._link = link
+        self._faults: dict[int, LinkFault] = {}
+        self._sum = LinkFault()
+        self._apply()
 
     def put(self, number: int, fault: LinkFault) -> None:
-        self.faults[number] = fault
-        self.apply()
+        self._faults[number] = fault
+        self._apply()
 
     def take(self, number: int) -> None:
-        if self.faults.pop(number, None) is not None:
-            self.apply()
+        del self._faults[number]
+        self._apply()
 
-    def set_down(self, node_ids: set[str]) -> None:
-        if node_ids != self.down:
-            self.down = set(node_ids)
-            self.apply()
-
-    def reset(self, pairs: list[Pair]) -> None:
-        self.apply(pairs)
-
-    def apply(self, reset: list[Pair] | None = None) -> None:
-        faults = self.faults.values()
-        held = set().union(*(fault.held for fault in faults))
-        delays: dict[Pair, tuple[float, float]] = {}
-        for fault in faults:
-            delays |= fault.delays
-        links = [
-            {
-                "from": pair[0],
-                "to": pair[1],
-                "held": pair in held,
-                "delay": delays.get(pair, (0, 0))[0],
-                "jitter": delays.get(pair, (0, 0))[1],
-            }
-            for pair in sorted(held | delays.keys())
-        ]
-        refused = self.down.union(*(fault.refused for fault in faults))
-        self._proxy.ask({"links": links, "refused": sorted(refused), "reset": reset or []})
-        if isinstance(self.network, SecludedNetwork):
-            self.network.set(
-                set().union(*(fault.swallowed for fault in faults)), set().union(*(fault.unplugged for fault in faults))
-            )
+    def reset(self, node: Node) -> None:
+        """Resets its connections with all peers."""
+        self._run(node.node_id, "ss", "--kill", "--tcp", "state", "established", f"not dst {HUB}")
 
     def can_talk(self, one: str, other: str) -> bool:
         """Both ways, however slowly."""
-        for fault in self.faults.values():
-            if {(one, other), (other, one)} & fault.cuts() or {one, other} & (fault.unplugged | fault.refused):
-                return False
-        return True
+        is_cut = {(one, other), (other, one)} & (self._sum.held | self._sum.swallowed)
+        return not is_cut and not {one, other} & (self._sum.unplugged | self._sum.refused)
+
+    def _apply(self) -> None:
+        total = LinkFault()
+        for fault in self._faults.values():
+            total = LinkFault(**{name: value | getattr(fault, name) for name, value in vars(total).items()})
+        for one, other in permutations(self._sites, 2):
+            delay_ms = 1000 * total.delays.get((one, other), 0)
+            link = replace(self._link, rtt_ms=self._link.rtt_ms + 2 * delay_ms, jitter_ms=delay_ms / 2)
+            self._network.set_one_way(self._sites[one], self._sites[other], link, (one, other) in total.held)
+        self._network.isolate(*(self._sites[node_id] for node_id in total.unplugged))
+        for one, other in total.swallowed:
+            self._network.cut_one_way(self._sites[one], self._sites[other])
+        for node_id in total.refused - self._sum.refused:
+            chain = f"chain input {{ type filter hook input priority 0; {REJECTION}; }}"
+            self._run(node_id, "nft", f"table ip refusal {{ {chain}; }}")
+        for node_id in self._sum.refused - total.refused:
+            self._run(node_id, "nft", "delete table ip refusal")
+        self._sum = total
+
+    def _run(self, node_id: str, *command: str) -> None:
+        subprocess.run([*self._sites[node_id].launcher, *command], stdout=subprocess.DEVNULL, check=True)

@@ -85,10 +85,6 @@ class Machines:
         return was_full and node.process.returncode == 1 and "ENOSPC" in node.last_words(1)
 
     @property
-    def down(self) -> set[str]:
-        return {node.node_id for node in self.cluster.nodes if not node.is_running}
-
-    @property
     def awake(self) -> list[Node]:
         """Running, and not paused."""
         return [node for node in self.cluster.running if not self.paused[node.node_id]]

@@ -6,7 +6,6 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from testbed.files import replace
-from testbed.ports import free_ports
 
 from .roster import IN, OUT
 
@@ -20,9 +19,6 @@ class State:
     only: list[str]
     """Words: a fault has one of them in its name. Empty for all faults."""
     data: str
-    cluster_ports: list[int]
-    client_ports: list[int]
-    proxy_ports: list[int]
     roster: dict[str, str]
     epochs_done: int = 0
     """Epochs of the schedule that came to their end."""
@@ -47,18 +43,7 @@ class State:
     def fresh(cls, seed: int, minutes: float, founders: int, only: list[str], data: Path, nodes: int) -> "State":
         ids = [f"node{number}" for number in range(1, nodes + 1)]
         roster = {node_id: IN if number < founders else OUT for number, node_id in enumerate(ids)}
-        ports = free_ports(3 * nodes)
-        return cls(
-            seed,
-            minutes,
-            founders,
-            only,
-            str(data),
-            ports[:nodes],
-            ports[nodes : 2 * nodes],
-            ports[2 * nodes :],
-            roster,
-        )
+        return cls(seed, minutes, founders, only, str(data), roster)
 
     @classmethod
     def load(cls, path: Path) -> "State":

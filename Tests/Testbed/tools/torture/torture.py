@@ -1,13 +1,12 @@
 """The run: puts everything up, goes through the epochs, takes everything down."""
 
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 from testbed.archive import ARCHIVED, gauge
-from testbed.cluster import Cluster
 from testbed.comparison import agreement
-from testbed.links import Link
+from testbed.links import Link, Network
 from testbed.node import NodeFailure
 from testbed.programs import Programs
 from testbed.small_disk import SmallDisk
@@ -21,7 +20,6 @@ from .faults import Faults
 from .judge import Judge
 from .links import Links
 from .machines import Machines
-from .network import has_disks, has_network, network
 from .roster import IN, Roster
 from .schedule import Fault, epochs
 from .state import State
@@ -43,7 +41,7 @@ DISK_MEBIBYTES = 320
 
 
 class Torture:
-    def __init__(self, programs: Programs, simulator: Path, state: State, path: Path, rate: float, link: Link | None):
+    def __init__(self, programs: Programs, simulator: Path, state: State, path: Path, rate: float, link: Link):
         self.programs = programs
         self.state = state
         self.path = path
@@ -52,8 +50,7 @@ class Torture:
         self.data = Path(state.data)
         self.histories = self.data / "histories"
         self.histories.mkdir(parents=True, exist_ok=True)
-        kinds = Faults.kinds(has_network(), has_disks())
-        self.schedule = epochs(state.seed, state.minutes, kinds, state.only)
+        self.schedule = epochs(state.seed, state.minutes, Faults.kinds(), state.only)
         self.availability = Availability()
         self.began = time.monotonic() - state.seconds
         self.judge = Judge(simulator)
@@ -81,38 +78,19 @@ class Torture:
             self.state.save(self.path)
 
     def set_up(self, stack: ExitStack) -> None:
-        ids = list(self.state.roster)
-        lines = network(ids, has_network(), self.state.proxy_ports, self.link)
-        stack.enter_context(lines)
-        disks = {node_id: self.disk(node_id) for node_id in ids} if has_disks() else {}
-        for disk in disks.values():
-            stack.enter_context(disk)
-        self.cluster = stack.enter_context(
-            Cluster(
-                self.programs,
-                self.data,
-                self.state.cluster_ports,
-                self.state.client_ports,
-                FLAGS,
-                founders=self.state.founders,
-                sites=lines.sites(),
-                folders=[disk.path for disk in disks.values()] or None,
-            )
-        )
-        self.links = stack.enter_context(Links(self.cluster, lines, self.data / "proxy.log"))
+        network = stack.enter_context(Network(NODES))
+        disks = {node_id: stack.enter_context(self.disk(node_id)) for node_id in self.state.roster}
+        folders = [disk.path for disk in disks.values()]
+        self.cluster = network.cluster(self.programs, self.data, FLAGS, founders=self.state.founders, folders=folders)
+        stack.enter_context(self.cluster)
+        self.links = Links(self.cluster.nodes, network, self.link)
         self.machines = Machines(self.cluster, disks)
         self.roster = Roster(self.machines, self.state.roster, self.save)
-        self.faults = Faults(self.machines, self.roster, self.links, self.state.founders, has_network())
+        self.faults = Faults(self.machines, self.roster, self.links, self.state.founders)
         self.cluster.start(self.roster.nodes(IN))
-        self.clients = stack.enter_context(
-            ClientsProcess(
-                self.cluster,
-                self.histories,
-                self.rate,
-                f"{self.state.seed}/{self.state.epochs_begun}",
-                self.data / "clients.log",
-            )
-        )
+        seed = f"{self.state.seed}/{self.state.epochs_begun}"
+        self.clients = ClientsProcess(self.cluster, self.histories, self.rate, seed, self.data / "clients.log")
+        stack.enter_context(closing(self.clients))
 
     def disk(self, node_id: str) -> SmallDisk:
         return SmallDisk(self.data / "disks" / node_id, DISK_MEBIBYTES, self.data / f"{node_id}.img")
