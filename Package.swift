@@ -1,7 +1,7 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// One section for each layer, from the bottom up. Tests/HouseTests/Layer.swift states what each may import.
+// One section for each layer, from the bottom up. Tests/Unit/HouseTests/Layer.swift states what each may import.
 
 let package = Package(
     name: "raftd",
@@ -198,14 +198,14 @@ extension Target {
 
     /// Code that tests share. It is a library, because Swift Build lets no target depend on a test target.
     static func support(_ name: String, _ dependencies: [Dependency]) -> Target {
-        .target(name: name, dependencies: dependencies, path: "Tests/Support/\(name)", swiftSettings: .common)
+        .target(name: name, dependencies: dependencies, path: "Tests/Unit/Support/\(name)", swiftSettings: .common)
     }
 
     static func tests(_ name: String, _ dependencies: [Dependency], path: String? = nil, exclude: [String] = [])
         -> Target
     {
         .testTarget(
-            name: name, dependencies: dependencies + ["Tiers"], path: path, exclude: exclude, swiftSettings: .common)
+            name: name, dependencies: dependencies + ["Tiers"], path: path ?? "Tests/Unit/\(name)", exclude: exclude, swiftSettings: .common)
     }
 }
 
@@ -226,7 +226,7 @@ let cold: Set<String> = ["Diagnostics", "Startup", "Backups", "raftctl", "Fuzzin
 for target in package.targets {
     // A module that is emitted separately has no cross-module optimization, and is type-checked twice.
     var flags = ["-no-emit-module-separately-wmo"]
-    if !target.isTest, target.path?.hasPrefix("Tests/Support/") != true {
+    if !target.isTest, target.path?.hasPrefix("Tests/Unit/Support/") != true {
         flags += ["-enforce-exclusivity=unchecked", "-cross-module-optimization"] + inliningLimit
         if !cold.contains(target.name) { flags += ["-Xfrontend", "-O"] }
     }

@@ -45,7 +45,7 @@ def test_every_test_file_is_in_a_tier():
     assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}
     manifest = (REPOSITORY / "Package.swift").read_text()
     targets = [f"Tests/{name}" for name in re.findall(r'\.tests\(\s*"(\w+)"', manifest)]
-    targets += [f"Tests/Support/{name}" for name in re.findall(r'\.support\(\s*"(\w+)"', manifest)]
+    targets += [f"Tests/Unit/Support/{name}" for name in re.findall(r'\.support\(\s*"(\w+)"', manifest)]
     targets += [f"Tests/Simulator/{name}" for name in re.findall(r'\.module\(\s*"(\w+)"', manifest)]
     assert outside(files("Tests/*.swift"), targets + re.findall(r'path: "(.+?)"', manifest)) == []
 
@@ -77,7 +77,7 @@ def forbidden_imports(path):
 
 def test_shared_code_comes_only_from_the_testbed():
     assert {str(path): found for path in files("*.py") if (found := list(forbidden_imports(path)))} == {}
-    assert files("*requirements*.txt", "Tests/Support/*.py") == []
+    assert files("*requirements*.txt", "Tests/Unit/Support/*.py") == []
 
 
 def test_every_command_is_listed():

@@ -100,7 +100,7 @@ private final class Deployment {
 
     /// The factors in the manual's first formula after a heading.
     private static func advice(under heading: String) throws -> (state: Int, segments: Int, bytes: Int) {
-        let page = URL(filePath: #filePath + "/../../../../docs/operations/capacity.md").standardized
+        let page = URL(filePath: #filePath + "/../../../../../docs/operations/capacity.md").standardized
         let whole: String = try String(contentsOf: page, encoding: .utf8)
         let text: Substring = whole[try #require(whole.firstRange(of: heading)).upperBound...]
         let formula = try #require(

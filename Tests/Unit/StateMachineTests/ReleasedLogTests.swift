@@ -55,7 +55,7 @@ import Tiers
 
     /// Python unpacks it, since the tests do not depend on xz.
     private func file(_ member: String, of name: String) throws -> [UInt8] {
-        let archive = URL(filePath: #filePath + "/../../System/released/directories/\(name).tar.xz").standardized
+        let archive = URL(filePath: #filePath + "/../../../System/released/directories/\(name).tar.xz").standardized
         let script =
             "import sys, tarfile; sys.stdout.buffer.write(tarfile.open(sys.argv[1]).extractfile(sys.argv[2]).read())"
         let python = Process()

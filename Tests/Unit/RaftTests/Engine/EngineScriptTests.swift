@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Each script under `Tests/RaftTests/Scripts` prints what it holds. `RAFTD_REWRITE=1` renews what they hold.
+/// Each script under `Tests/Unit/RaftTests/Scripts` prints what it holds. `RAFTD_REWRITE=1` renews what they hold.
 @Suite struct EngineScriptTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: "Scripts")
