@@ -1,7 +1,23 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// One section for each layer, from the bottom up. Tests/Unit/HouseTests/Layer.swift states what each may import.
+let features: [SwiftSetting] = [
+    .enableUpcomingFeature("ExistentialAny"),
+    .enableUpcomingFeature("InternalImportsByDefault"),
+    .enableUpcomingFeature("MemberImportVisibility"),
+]
+
+/// docs/internals/build.md gives the measured gain of both flags. Debug builds keep the checks of exclusive access.
+let optimized: [SwiftSetting] =
+    features + [
+        .unsafeFlags(["-enforce-exclusivity=unchecked", "-cross-module-optimization"], .when(configuration: .release))
+    ]
+
+/// The settings of the targets without I/O, whose unsafe code must be marked.
+let pure: [SwiftSetting] = optimized + [.strictMemorySafety()]
+
+let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
 let package = Package(
     name: "raftd",
@@ -12,246 +28,240 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    ]
-)
+    ],
+    targets: [
+        // MARK: Core: consensus, the replicated state and their policies
 
-let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
-let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+        .target(name: "CCRC32C", path: "Sources/Core/CCRC32C"),
+        .target(name: "Bytes", dependencies: ["CCRC32C"], path: "Sources/Core/Bytes", swiftSettings: pure),
+        .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
+        .target(name: "Etcd", dependencies: ["Bytes"], path: "Sources/Core/Etcd", swiftSettings: pure),
+        .target(
+            name: "StateMachine", dependencies: ["Bytes", "Raft", "Etcd"], path: "Sources/Core/StateMachine",
+            swiftSettings: pure),
+        .target(
+            name: "ReplicaTypes", dependencies: ["Raft", "Etcd", "StateMachine"], path: "Sources/Core/ReplicaTypes",
+            swiftSettings: pure),
+        .target(
+            name: "Diagnostics", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Diagnostics",
+            swiftSettings: pure),
+        .target(
+            name: "Chunks", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
+            path: "Sources/Core/Chunks", swiftSettings: pure),
+        .target(
+            name: "Compaction", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Compaction",
+            swiftSettings: pure),
+        .target(
+            name: "Links", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Links",
+            swiftSettings: pure),
+        .target(
+            name: "Members", dependencies: ["Bytes", "Raft", "Diagnostics"], path: "Sources/Core/Members",
+            swiftSettings: pure),
+        .target(
+            name: "Replica",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
+                "Members",
+            ], path: "Sources/Core/Replica",
+            swiftSettings: pure),
 
-/// `Replica` re-exports these, and SwiftPM rebuilds a target only when a direct dependency changes.
-let replicaParts: [Target.Dependency] = ["Chunks", "Compaction", "Links", "Members", "ReplicaTypes", "Diagnostics"]
+        // MARK: Protocols: the client APIs, without sockets
 
-/// A function, because Swift 6.2 cannot type-check a list of targets that contains many `+` operators.
-func replica(and others: [Target.Dependency]) -> [Target.Dependency] { ["Replica"] + replicaParts + others }
+        .target(name: "HTTP", dependencies: ["Bytes"], path: "Sources/Protocols/HTTP", swiftSettings: pure),
+        .target(name: "Page", path: "Sources/Protocols/Page", exclude: ["html", "scripts", "styles"]),
+        .target(
+            name: "API",
+            dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page"],
+            path: "Sources/Protocols/API", swiftSettings: pure),
+        .target(
+            name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API"],
+            path: "Sources/Protocols/MCP", swiftSettings: pure),
+        .target(
+            name: "EtcdAPI",
+            dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API"],
+            path: "Sources/Protocols/EtcdAPI", swiftSettings: pure),
 
-// MARK: Core: consensus, the replicated state and their policies
+        // MARK: I/O: the event loop, sockets, files and the C libraries
 
-package.addLayer(
-    in: "Sources/Core", isPure: true,
-    .target(name: "Invariants", swiftSettings: .common),
-    .target(name: "CCRC32C"),
-    .module("Bytes", ["CCRC32C"]),
-    .module("Raft", ["Bytes"], path: "Sources/Raft"),
-    .module("Etcd", ["Bytes"]),
-    .module("StateMachine", ["Bytes", "Raft", "Etcd"]),
-    .module("ReplicaTypes", ["Bytes", "Raft", "Etcd", "StateMachine"]),
-    .module("Diagnostics", ["Bytes", "Raft", "StateMachine"]),
-    .module("Chunks", ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"]),
-    .module("Compaction", ["Raft", "StateMachine"]),
-    .module("Links", ["Bytes", "Raft", "StateMachine"]),
-    .module("Members", ["Bytes", "Raft", "Diagnostics"]),
-    .module("Replica", replicaParts + ["Bytes", "Raft", "Etcd", "StateMachine"])
-)
+        .systemLibrary(name: "CLibUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
+        .systemLibrary(
+            name: "CLibSSL", path: "Sources/IO/CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(
+            name: "CNGHTTP2", path: "Sources/IO/CNGHTTP2", pkgConfig: "libnghttp2",
+            providers: [.apt(["libnghttp2-dev"])]),
+        .target(name: "CLinux", path: "Sources/IO/CLinux"),
+        .target(
+            name: "Console", dependencies: ["Bytes", "CLinux"], path: "Sources/IO/Console", swiftSettings: optimized),
+        .target(name: "TLS", dependencies: ["Bytes", "CLibSSL"], path: "Sources/IO/TLS", swiftSettings: optimized),
+        .target(
+            name: "HTTP2", dependencies: ["Bytes", "CNGHTTP2"], path: "Sources/IO/HTTP2", swiftSettings: optimized),
+        .target(
+            name: "Reactor", dependencies: ["Bytes", "CLibUV", "CLinux", "TLS"], path: "Sources/IO/Reactor",
+            swiftSettings: optimized),
+        .target(
+            name: "Transport", dependencies: ["Bytes", "HTTP", "TLS", "HTTP2", "Reactor"], path: "Sources/IO/Transport",
+            swiftSettings: optimized),
+        .target(
+            name: "Storage", dependencies: ["Bytes", "Raft", "StateMachine", "CLinux"], path: "Sources/IO/Storage",
+            swiftSettings: optimized),
+        .target(
+            name: "Startup",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "Diagnostics", "Chunks", "Links", "Members", "Replica", "HTTP",
+                "Console", "TLS", "Reactor", "Storage", argumentParser, logging,
+            ], path: "Sources/IO/Startup", swiftSettings: optimized),
 
-// MARK: Protocols: the client APIs, without sockets
+        // MARK: Formats: backups, exports and etcd's files, for raftctl
 
-package.addLayer(
-    in: "Sources/Protocols", isPure: true,
-    .module("HTTP", ["Bytes"]),
-    .target(name: "Page", exclude: ["html", "scripts", "styles"]),
-    .module("API", ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"]),
-    .module("MCP", ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API"]),
-    .module("EtcdAPI", ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "Etcd"])
-)
+        .target(
+            name: "Replay", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], path: "Sources/Formats/Replay",
+            swiftSettings: pure),
+        .target(
+            name: "Backups", dependencies: ["Bytes", "Raft", "StateMachine", "TLS", "Replay"],
+            path: "Sources/Formats/Backups", swiftSettings: pure),
+        .target(
+            name: "Export", dependencies: ["Bytes", "Raft", "StateMachine", "HTTP", "TLS", "Replay"],
+            path: "Sources/Formats/Export", swiftSettings: pure),
+        .target(
+            name: "EtcdImport", dependencies: ["Bytes", "StateMachine"], path: "Sources/Formats/EtcdImport",
+            swiftSettings: pure),
 
-// MARK: I/O: the event loop, sockets, files and the C libraries
+        // MARK: Programs: the daemon and the admin tool
 
-package.addLayer(
-    in: "Sources/IO", isPure: false,
-    .systemLibrary(name: "CLibUV", path: "Sources/CLibUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
-    .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(name: "CNGHTTP2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
-    .target(name: "CArguments"),
-    .target(name: "CWriteback"),
-    .module("Console", ["Bytes", "CArguments"]),
-    .module("TLS", ["CLibSSL"]),
-    .module("HTTP2", ["Bytes", "CNGHTTP2"]),
-    .module("Reactor", ["Bytes", "CLibUV", "TLS"]),
-    .module("Transport", ["Bytes", "HTTP", "HTTP2", "Reactor", "TLS"]),
-    .module("Storage", ["Raft", "StateMachine", "CWriteback"]),
-    .module(
-        "Startup",
-        replica(and: [
-            "Bytes", "Raft", "StateMachine", "HTTP", "Reactor", "Storage", "Console", "TLS", "Etcd", argumentParser,
-            logging,
-        ]))
-)
+        .target(
+            name: "Node",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
+                "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI", "Console", "TLS", "HTTP2", "Reactor",
+                "Transport", "Storage", "Startup", logging,
+            ], swiftSettings: optimized),
+        .executableTarget(
+            name: "raftd", dependencies: ["Node"], path: "Sources/Programs/raftd", swiftSettings: optimized),
+        .target(
+            name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], path: "Sources/Programs/Load",
+            swiftSettings: optimized),
+        .executableTarget(
+            name: "raftctl",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "HTTP", "Console", "TLS", "Reactor", "Transport", "Storage",
+                "Startup", "Replay", "Backups", "Export", "EtcdImport", "Load", argumentParser,
+            ], path: "Sources/Programs/raftctl", swiftSettings: optimized),
 
-// MARK: Formats: backups, exports and etcd's files, for raftctl
+        // MARK: The simulator and the fuzzer, which are not shipped
 
-package.addLayer(
-    in: "Sources/Formats", isPure: true,
-    .module("Replay", ["Bytes", "Raft", "Etcd", "StateMachine"]),
-    .module("Backups", ["Bytes", "Raft", "StateMachine", "Replay", "TLS"]),
-    .module("Export", ["Bytes", "Raft", "HTTP", "StateMachine", "Replay", "TLS"]),
-    .module("EtcdImport", ["Bytes", "StateMachine"])
-)
+        .target(name: "History", dependencies: ["Bytes"], path: "Tests/Simulator/History", swiftSettings: pure),
+        .target(
+            name: "Simulation",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
+                "Members", "Replica", "HTTP", "API", "EtcdAPI", "History",
+            ],
+            path: "Tests/Simulator/Simulation", swiftSettings: pure),
+        .executableTarget(
+            name: "raftsim", dependencies: ["Console", "Simulation"], path: "Tests/Simulator/raftsim",
+            swiftSettings: optimized),
+        .target(
+            name: "Fuzzing",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "Replica", "HTTP", "API", "MCP", "TLS", "HTTP2", "EtcdImport",
+                "Simulation",
+            ], path: "Tests/Fuzz/Targets", swiftSettings: optimized),
+        .executableTarget(
+            name: "raftfuzz", dependencies: ["Console", "Fuzzing"], path: "Tests/Fuzz/Program", swiftSettings: optimized
+        ),
 
-// MARK: Programs: the daemon and the admin tool
+        // MARK: Code that tests share: libraries, because Swift Build lets no target depend on a test target
 
-package.addLayer(
-    in: "Sources/Programs", isPure: false,
-    .module(
-        "Node",
-        replica(and: [
-            "Bytes", "Raft", "StateMachine", "HTTP", "API", "MCP", "Reactor", "Transport", "Storage", "Console",
-            "TLS", "Etcd", "EtcdAPI", "HTTP2", "Startup", logging,
-        ]), path: "Sources/Node"),
-    .program("raftd", ["Node"]),
-    .module("Load", ["Bytes", "HTTP", "Reactor", "Transport"]),
-    .program(
-        "raftctl",
-        [
-            "Load", "Replay", "Backups", "Export", "EtcdImport", "Bytes", "HTTP", "Reactor", "Transport", "TLS",
-            "Raft", "StateMachine", "Storage", "Startup", "Console", "Etcd", argumentParser,
-        ])
-)
+        .target(name: "Tiers", dependencies: [], path: "Tests/Unit/Support/Tiers", swiftSettings: features),
+        .target(
+            name: "Requests", dependencies: ["Bytes", "Raft", "StateMachine", "HTTP", "API"],
+            path: "Tests/Unit/Support/Requests", swiftSettings: features),
+        .target(
+            name: "Fixtures", dependencies: ["Raft", "Startup", logging], path: "Tests/Unit/Support/Fixtures",
+            swiftSettings: features),
 
-// MARK: Simulator: the same Replica under a virtual clock, network and disk. It is not shipped
+        // MARK: Tests
 
-package.addLayer(
-    in: "Tests/Simulator", isPure: true,
-    .module("History", ["Bytes"]),
-    .module("Simulation", replica(and: ["Bytes", "Raft", "StateMachine", "History", "Etcd", "HTTP", "API", "EtcdAPI"]))
-)
-package.targets.append(.program("raftsim", ["Simulation", "Console"], path: "Tests/Simulator/raftsim"))
-
-// MARK: Tests
-
-package.targets += [
-    .support("Tiers", []),
-    .tests("BytesTests", ["Bytes"]),
-    .tests("HistoryTests", ["History", "Bytes"], exclude: ["Histories"]),
-    .tests("RaftTests", ["Raft", "Bytes"], exclude: ["Scripts"]),
-    .tests("StateMachineTests", ["StateMachine", "Raft", "Bytes"]),
-    .tests("ChunksTests", ["Chunks", "ReplicaTypes", "Diagnostics", "StateMachine", "Raft", "Bytes"]),
-    .tests("ReplicaTests", replica(and: ["Simulation", "API", "StateMachine", "Raft", "Bytes"])),
-    .tests("SimulationTests", replica(and: ["Simulation", "History", "StateMachine", "Raft", "Bytes"])),
-    .tests("MCPTests", replica(and: ["MCP", "API", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"])),
-    .tests("EtcdTests", replica(and: ["EtcdAPI", "Etcd", "HTTP2", "HTTP", "API", "StateMachine", "Raft", "Bytes"])),
-    .tests("HTTPTests", ["HTTP", "Bytes"]),
-    // HTTP requests and error responses.
-    .support("Requests", ["API", "HTTP", "StateMachine", "Raft", "Bytes"]),
-    .tests(
-        "APITests",
-        replica(and: ["API", "Export", "Replay", "Etcd", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"])),
-    .tests("ConsoleTests", ["Console"]),
-    .tests("TLSTests", ["TLS", "CLibSSL", "Bytes"]),
-    .tests("ReactorTests", ["Reactor", "Bytes"]),
-    .tests("TransportTests", ["Transport", "HTTP", "Reactor", "TLS", "Bytes"]),
-    // Temporary folders and parsed command lines.
-    .support("Fixtures", ["Startup", "Raft"]),
-    .tests("StartupTests", replica(and: ["Startup", "Fixtures", "StateMachine", "Storage", "Raft", "HTTP", "Bytes"])),
-    .tests(
-        "NodeTests",
-        replica(and: [
-            "Node", "Transport", "Reactor", "Storage", "StateMachine", "Raft", "HTTP", "API", "Bytes", "MCP",
-            "Etcd", "EtcdAPI", "TLS", "Requests", "Fixtures",
-        ])),
-    .tests("RaftctlTests", ["raftctl", "Replay", "Transport", "TLS", "HTTP", "Reactor", "Bytes"]),
-    .tests("BackupsTests", ["Backups", "Replay", "Export", "StateMachine", "Etcd", "Raft", "Bytes", "TLS"]),
-    .tests("EtcdImportTests", ["EtcdImport", "StateMachine", "Etcd", "Raft", "Bytes"]),
-    .tests("HouseTests", []),
-
-    // Properties that must hold for any input, the fuzzer, and the replay of its corpus.
-    .module(
-        "Fuzzing",
-        replica(and: [
-            "Bytes", "Raft", "StateMachine", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2", "EtcdImport",
-        ]), path: "Tests/Fuzz/Targets"),
-    .program("raftfuzz", ["Fuzzing", "Console"], path: "Tests/Fuzz/Program"),
-    .tests("FuzzTests", ["Fuzzing"], path: "Tests/Fuzz/Replay"),
-]
-
-// MARK: Kinds of targets
-
-extension Package {
-    /// - Parameters:
-    ///   - folder: contains each target that has no path of its own.
-    ///   - isPure: true for a layer without I/O. Its unsafe code must be marked.
-    func addLayer(in folder: String, isPure: Bool, _ layer: Target...) {
-        for target in layer {
-            target.path = target.path ?? "\(folder)/\(target.name)"
-            if isPure { target.swiftSettings?.append(.strictMemorySafety()) }
-        }
-        targets += layer
-    }
-}
-
-extension [SwiftSetting] {
-    static var common: Self {
-        ["ExistentialAny", "InternalImportsByDefault", "MemberImportVisibility"].map { .enableUpcomingFeature($0) }
-    }
-
-    /// Also imports `Invariants` into every file, so that a failed precondition keeps its message in a release build.
-    static var checked: Self { common + [.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "Invariants"])] }
-}
-
-extension Target {
-    static func module(_ name: String, _ dependencies: [Dependency], path: String? = nil) -> Target {
-        .target(name: name, dependencies: dependencies + ["Invariants"], path: path, swiftSettings: .checked)
-    }
-
-    static func program(_ name: String, _ dependencies: [Dependency], path: String? = nil) -> Target {
-        .executableTarget(name: name, dependencies: dependencies + ["Invariants"], path: path, swiftSettings: .checked)
-    }
-
-    /// Code that tests share. It is a library, because Swift Build lets no target depend on a test target.
-    static func support(_ name: String, _ dependencies: [Dependency]) -> Target {
-        .target(name: name, dependencies: dependencies, path: "Tests/Unit/Support/\(name)", swiftSettings: .common)
-    }
-
-    static func tests(_ name: String, _ dependencies: [Dependency], path: String? = nil, exclude: [String] = [])
-        -> Target
-    {
         .testTarget(
-            name: name, dependencies: dependencies + ["Tiers"], path: path ?? "Tests/Unit/\(name)", exclude: exclude, swiftSettings: .common)
-    }
-}
-
-// MARK: Build-time tuning
-
-// docs/internals/build.md has the reason for each unsafe flag and environment variable.
-
-/// An internal option of the compiler, which an untested release may reject.
-#if compiler(>=6.4)
-let inliningLimit: [String] = []
-#else
-let inliningLimit: [String] = ["-Xllvm", "-cmo-function-size-limit=100"]
-#endif
-
-/// The targets off the request path. `scripts/build` passes -Onone for these and for the dependencies.
-let cold: Set<String> = ["Diagnostics", "Startup", "Backups", "raftctl", "Fuzzing", "raftfuzz"]
-
-for target in package.targets {
-    // A module that is emitted separately has no cross-module optimization, and is type-checked twice.
-    var flags = ["-no-emit-module-separately-wmo"]
-    if !target.isTest, target.path?.hasPrefix("Tests/Unit/Support/") != true {
-        flags += ["-enforce-exclusivity=unchecked", "-cross-module-optimization"] + inliningLimit
-        if !cold.contains(target.name) { flags += ["-Xfrontend", "-O"] }
-    }
-    target.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release)))
-}
-
-// These targets wait until a core is idle, instead of delaying the longest chain of targets. The binaries then link
-// code that they do not use, so `scripts/build` asks for this only when it has no options.
-if Context.environment["RAFTD_BUILD_ORDER"] != nil {
-    let waiting: [String: [Target.Dependency]] = [
-        "HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"], "Replay": ["EtcdAPI", "MCP"],
-        "EtcdImport": ["EtcdAPI", "MCP"],
+            name: "BytesTests", dependencies: ["Bytes", "Tiers"], path: "Tests/Unit/BytesTests", swiftSettings: features
+        ),
+        .testTarget(
+            name: "HistoryTests", dependencies: ["Bytes", "History", "Tiers"], path: "Tests/Unit/HistoryTests",
+            exclude: ["Histories"], swiftSettings: features),
+        .testTarget(
+            name: "RaftTests", dependencies: ["Bytes", "Raft", "Tiers"], path: "Tests/Unit/RaftTests",
+            exclude: ["Scripts"], swiftSettings: features),
+        .testTarget(
+            name: "StateMachineTests", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "Tiers"],
+            path: "Tests/Unit/StateMachineTests", swiftSettings: features),
+        .testTarget(
+            name: "ChunksTests",
+            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Tiers"],
+            path: "Tests/Unit/ChunksTests", swiftSettings: features),
+        .testTarget(
+            name: "ReplicaTests",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
+                "Members", "Replica", "API", "Simulation", "Tiers",
+            ], path: "Tests/Unit/ReplicaTests", swiftSettings: features),
+        .testTarget(
+            name: "SimulationTests",
+            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Replica", "Simulation", "Tiers"],
+            path: "Tests/Unit/SimulationTests", swiftSettings: features),
+        .testTarget(
+            name: "MCPTests",
+            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API", "MCP", "Requests"],
+            path: "Tests/Unit/MCPTests", swiftSettings: features),
+        .testTarget(
+            name: "EtcdTests",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "EtcdAPI",
+                "HTTP2", "Tiers",
+            ], path: "Tests/Unit/EtcdTests", swiftSettings: features),
+        .testTarget(
+            name: "HTTPTests", dependencies: ["Bytes", "HTTP", "Tiers"], path: "Tests/Unit/HTTPTests",
+            swiftSettings: features),
+        .testTarget(
+            name: "APITests",
+            dependencies: [
+                "Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica", "HTTP", "API", "Replay",
+                "Export", "Tiers", "Requests",
+            ], path: "Tests/Unit/APITests", swiftSettings: features),
+        .testTarget(
+            name: "ConsoleTests", dependencies: ["Console"], path: "Tests/Unit/ConsoleTests", swiftSettings: features),
+        .testTarget(
+            name: "TLSTests", dependencies: ["Bytes", "CLibSSL", "TLS", "Tiers"], path: "Tests/Unit/TLSTests",
+            swiftSettings: features),
+        .testTarget(
+            name: "ReactorTests", dependencies: ["Bytes", "Reactor", "Tiers"], path: "Tests/Unit/ReactorTests",
+            swiftSettings: features),
+        .testTarget(
+            name: "TransportTests", dependencies: ["Bytes", "HTTP", "TLS", "Reactor", "Transport", "Tiers"],
+            path: "Tests/Unit/TransportTests", swiftSettings: features),
+        .testTarget(
+            name: "StartupTests",
+            dependencies: [
+                "Raft", "StateMachine", "Members", "Replica", "HTTP", "TLS", "Reactor", "Storage", "Startup", "Tiers",
+                "Fixtures",
+            ], path: "Tests/Unit/StartupTests", swiftSettings: features),
+        .testTarget(
+            name: "NodeTests",
+            dependencies: [
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Members", "Replica", "HTTP",
+                "API", "MCP", "EtcdAPI", "TLS", "Reactor", "Transport", "Storage", "Startup", "Node", "Tiers",
+                "Requests", "Fixtures",
+            ], path: "Tests/Unit/NodeTests", swiftSettings: features),
+        .testTarget(
+            name: "RaftctlTests", dependencies: ["Bytes", "HTTP", "TLS", "Reactor", "Transport", "raftctl", "Tiers"],
+            path: "Tests/Unit/RaftctlTests", swiftSettings: features),
+        .testTarget(
+            name: "BackupsTests",
+            dependencies: ["Bytes", "Raft", "StateMachine", "TLS", "Replay", "Backups", "Export", "Tiers"],
+            path: "Tests/Unit/BackupsTests", swiftSettings: features),
+        .testTarget(
+            name: "EtcdImportTests", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "EtcdImport", "Tiers"],
+            path: "Tests/Unit/EtcdImportTests", swiftSettings: features),
+        .testTarget(name: "HouseTests", dependencies: [], path: "Tests/Unit/HouseTests", swiftSettings: features),
+        .testTarget(name: "FuzzTests", dependencies: ["Fuzzing"], path: "Tests/Fuzz/Replay", swiftSettings: features),
     ]
-    for target in package.targets { target.dependencies += waiting[target.name] ?? [] }
-}
-
-// SwiftPM builds one product or everything. RAFTD_TARGETS="raftd raftctl" keeps these targets and their dependencies.
-if var needed = Context.environment["RAFTD_TARGETS"]?.split(separator: " ").map(String.init) {
-    var kept: Set<String> = []
-    while let name = needed.popLast() {
-        guard kept.insert(name).inserted, let target = package.targets.first(where: { $0.name == name }) else {
-            continue
-        }
-        for case .byNameItem(let dependency, _) in target.dependencies { needed.append(dependency) }
-    }
-    package.targets.removeAll { !kept.contains($0.name) }
-    package.products.removeAll { !kept.contains($0.name) }
-}
+)

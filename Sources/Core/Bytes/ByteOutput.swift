@@ -11,7 +11,7 @@
     /// Advances by `length` bytes, which the caller must initialize.
     @inlinable @inline(__always)
     mutating func take(_ length: Int) -> UnsafeMutableRawPointer {
-        precondition(unsafe length >= 0 && length <= buffer.count &- count, "more bytes are written than reserved")
+        invariant(unsafe length >= 0 && length <= buffer.count &- count, "more bytes are written than reserved")
         defer { count &+= length }
         return unsafe UnsafeMutableRawPointer(buffer.baseAddress.unsafelyUnwrapped) + count
     }
@@ -81,7 +81,7 @@
     @inlinable @inline(__always)
     public mutating func appendHex(_ number: UInt64, digitCount: Int = 16) {
         let all = (Hex.digits(of: number >> 32), Hex.digits(of: number & 0xFFFF_FFFF))
-        precondition(digitCount <= 16, "a number has at most 16 hexadecimal digits")
+        invariant(digitCount <= 16, "a number has at most 16 hexadecimal digits")
         let target = unsafe take(digitCount)
         unsafe withUnsafePointer(to: all) { digits in
             unsafe target.copyMemory(from: UnsafeRawPointer(digits) + (16 &- digitCount), byteCount: digitCount)

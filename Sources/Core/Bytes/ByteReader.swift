@@ -125,7 +125,7 @@ public struct ByteReader: Sendable {
     /// Reads `count` bytes without copying; the slice keeps the whole buffer alive.
     @inlinable
     public mutating func readSlice(_ count: Int) throws(Failure) -> ArraySlice<UInt8> {
-        precondition(count >= 0, "cannot read \(count) bytes")
+        invariant(count >= 0, "cannot read \(count) bytes")
         guard count <= remaining else { throw .truncated }
         defer { position += count }
         return bytes[position..<position + count]
@@ -134,7 +134,7 @@ public struct ByteReader: Sendable {
     /// Passes over `count` bytes.
     @inlinable
     public mutating func skip(_ count: Int) throws(Failure) {
-        precondition(count >= 0, "cannot skip \(count) bytes")
+        invariant(count >= 0, "cannot skip \(count) bytes")
         guard count <= remaining else { throw .truncated }
         position += count
     }
@@ -162,7 +162,7 @@ extension ByteReader {
     /// - Throws: ``Failure/malformed(_:)`` if the length exceeds `maxCount`.
     @inlinable
     public mutating func readLengthPrefixedSlice(maxCount: Int) throws(Failure) -> ArraySlice<UInt8> {
-        precondition(maxCount >= 0, "a limit of \(maxCount) bytes accepts nothing")
+        invariant(maxCount >= 0, "a limit of \(maxCount) bytes accepts nothing")
         let count = try readVarint()
         guard count <= UInt64(maxCount) else {
             throw .malformed("a length of \(count) bytes exceeds the limit of \(maxCount)")

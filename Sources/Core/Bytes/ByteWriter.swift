@@ -94,7 +94,7 @@ public struct ByteWriter: Sendable {
     @inlinable
     public mutating func overwrite(_ value: some FixedWidthInteger, at offset: Int) {
         let width = value.bitWidth / 8
-        precondition(
+        invariant(
             offset >= 0 && width <= bytes.count && offset <= bytes.count - width,
             "overwriting \(width) bytes at \(offset) of \(bytes.count)"
         )

@@ -30,7 +30,7 @@ public struct CRC32C: Sendable {
     mutating func updateByTables(_ bytes: Span<UInt8>) {
         let table = Self.tables.span
         // Known once here, it lets the compiler drop the bounds checks of the lookups below.
-        precondition(table.count == 8 * 256)
+        invariant(table.count == 8 * 256)
         // Safe: a `UInt8` has no padding, and `raw` does not outlive `bytes`.
         let raw = unsafe bytes.bytes
         let wordsEnd = bytes.count & ~7

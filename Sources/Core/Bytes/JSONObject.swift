@@ -29,7 +29,7 @@ public struct JSONObject: Equatable, Sendable {
     public init(_ members: [Member]) {
         var keys = JSONKeySet()
         for (place, member) in members.enumerated() {
-            precondition(
+            invariant(
                 keys.isNew(member.key, after: members[..<place]), "the key \(member.key) stands twice in one object")
         }
         self.members = members

@@ -69,15 +69,15 @@ public struct JSONWriter: Sendable {
 
     /// Writes the key of the next value. Duplicate keys are not detected.
     public mutating func key(_ key: String) {
-        precondition(innermost == .object, "the key \(key) stands outside an object")
-        precondition(state != .afterKey, "the key \(key) follows a key without a value")
+        invariant(innermost == .object, "the key \(key) stands outside an object")
+        invariant(state != .afterKey, "the key \(key) follows a key without a value")
         appendQuoted(key.utf8.span, afterComma: state == .afterValue, beforeColon: true)
         state = .afterKey
     }
 
     /// The same in a third of the time, for a constant that needs no escapes.
     public mutating func key(constant key: StaticString) {
-        precondition(innermost == .object && state != .afterKey, "a key stands outside an object, or after a key")
+        invariant(innermost == .object && state != .afterKey, "a key stands outside an object, or after a key")
         let needsComma = state == .afterValue
         bytes.append(atMost: key.utf8CodeUnitCount + 4) { output in
             if needsComma { output.append(",") }
@@ -118,7 +118,7 @@ public struct JSONWriter: Sendable {
     /// Writes bytes of UTF-8 as a string.
     /// - Precondition: the bytes are strict UTF-8; ask ``UTF8Text`` when in doubt.
     public mutating func value(utf8 text: ArraySlice<UInt8>) {
-        precondition(UTF8Text.isValid(text), "a JSON string cannot hold bytes that are not UTF-8")
+        invariant(UTF8Text.isValid(text), "a JSON string cannot hold bytes that are not UTF-8")
         beforeValue()
         appendQuoted(text.span)
     }
@@ -150,7 +150,7 @@ public struct JSONWriter: Sendable {
     /// Writes the shortest decimal that reads back as the same number.
     /// - Precondition: `value` is finite; JSON has no other numbers.
     public mutating func value(_ value: Double) {
-        precondition(value.isFinite, "JSON has no number \(value)")
+        invariant(value.isFinite, "JSON has no number \(value)")
         literal(value.description)
     }
 
@@ -176,8 +176,8 @@ public struct JSONWriter: Sendable {
     }
 
     private mutating func end(_ container: Container, with bracket: UInt8) {
-        precondition(innermost == container, "the end of an \(container) that is not the innermost one open")
-        precondition(state != .afterKey, "an object ends after a key without a value")
+        invariant(innermost == container, "the end of an \(container) that is not the innermost one open")
+        invariant(state != .afterKey, "an object ends after a key without a value")
         bytes.append(bracket)
         innermost = outer.popLast()
         state = .afterValue
@@ -188,9 +188,9 @@ public struct JSONWriter: Sendable {
         switch (innermost, state) {
         case (.object?, .afterKey), (.array?, .start), (nil, .start): break
         case (.array?, .afterValue): bytes.append(UInt8(ascii: ","))
-        case (.object?, _): preconditionFailure("a value in an object without a key")
-        case (nil, _): preconditionFailure("a second value after the document")
-        case (.array?, .afterKey): preconditionFailure("a key in an array")
+        case (.object?, _): invariantFailure("a value in an object without a key")
+        case (nil, _): invariantFailure("a second value after the document")
+        case (.array?, .afterKey): invariantFailure("a key in an array")
         }
         state = .afterValue
     }

@@ -66,7 +66,7 @@ public enum KeyOrder {
     @inlinable
     public static func head(of key: [UInt8], from offset: Int) -> UInt64 {
         // A message that captured `key` would cost every lookup a dozen retains.
-        precondition(offset <= key.count, "a head starts beyond its key")
+        invariant(offset <= key.count, "a head starts beyond its key")
         if key.count >= 8 {
             let start: Int = min(offset, key.count &- 8)
             // Safe: eight bytes follow the start, and any bits are an integer.

@@ -20,7 +20,7 @@ extension Span<UInt8> {
     /// - Parameter marks: sets the high bit of the first wanted byte of a word, and of no earlier byte.
     @inlinable @inline(__always)
     public func firstIndex(from start: Int, marking marks: (UInt64) -> UInt64) -> Int {
-        precondition(start >= 0, "a search starts before the bytes")
+        invariant(start >= 0, "a search starts before the bytes")
         var index = start
         while index <= count &- 8 {
             // Safe: the loop's condition checks the bounds.

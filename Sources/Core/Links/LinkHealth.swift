@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The results of a node's pings and checks of one member. A ping is small and reuses a connection. A check is large
@@ -62,7 +63,7 @@ public struct LinkHealth: Sendable {
     mutating func checkEnded(failure reason: String?, now: Instant) {
         isCheckPending = false
         guard respondingSince != nil else { return }
-        precondition(failure?.probe != .ping, "a member responds, but its last ping has failed")
+        invariant(failure?.probe != .ping, "a member responds, but its last ping has failed")
         passedAt = reason == nil ? now : nil
         note(.check, failure: reason.map { "new connections or large packets fail: \($0)" }, now: now)
     }

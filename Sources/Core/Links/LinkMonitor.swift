@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// A node's links to the other members, and the time limits that follow from them:
@@ -49,7 +50,7 @@ public struct LinkMonitor: Sendable {
     )
         -> Bool
     {
-        precondition((condition == nil) != (failure == nil), "a ping has either a response or a failure")
+        invariant((condition == nil) != (failure == nil), "a ping has either a response or a failure")
         links[instance, default: Link()].pingEnded(condition, sentAt: sentAt, now: now)
         links[instance]?.health.pingEnded(failure: failure, now: now)
         nextUpdate = now

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// Decides when a leader gives way: it does not serve a majority, and another voter has shown that it could.
@@ -71,7 +72,7 @@ public struct Succession: Sendable {
     /// Takes the failure of the latest ``Finding``, with every round of pings.
     /// - Returns: true if the leader is to resign now.
     public mutating func takeResignation(for failure: Failure?, in term: Term, now: Instant) -> Bool {
-        precondition(term >= failing?.term ?? 0, "the term has fallen to \(term)")
+        invariant(term >= failing?.term ?? 0, "the term has fallen to \(term)")
         if failure != failing?.failure || term != failing?.term { failing = failure.map { ($0, term, now) } }
         let patience = failure == .stalled ? stallMilliseconds : patienceMilliseconds
         let pause = failure == .unreachable ? Self.pauseMilliseconds.known : Self.pauseMilliseconds.unknown

@@ -1,4 +1,8 @@
+import Chunks
+public import Diagnostics
+import Links
 public import Raft
+import ReplicaTypes
 import StateMachine
 
 // The chunk store and the archiver know nothing of the replica. This file builds their view, and executes their outputs.

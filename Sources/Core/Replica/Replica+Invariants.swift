@@ -1,4 +1,6 @@
 import Bytes
+import Compaction
+import Members
 import Raft
 import StateMachine
 

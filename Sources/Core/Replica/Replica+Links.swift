@@ -1,3 +1,7 @@
+import Chunks
+import Diagnostics
+public import Links
+import Members
 public import Raft
 import StateMachine
 

@@ -1,4 +1,9 @@
+import Chunks
+import Diagnostics
+import Links
+import Members
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // Messages of other nodes: a request is answered here or by the engine, an answer goes to the part that has asked.

@@ -1,5 +1,11 @@
+import Chunks
+import Compaction
+public import Diagnostics
 import Etcd
+import Links
+import Members
 public import Raft
+public import ReplicaTypes
 import StateMachine
 
 /// Counters for `/metrics` and the timeline.

@@ -1,4 +1,9 @@
 import Bytes
+public import Chunks
+import Compaction
+import Diagnostics
+import Links
+import Members
 public import Raft
 public import StateMachine
 

@@ -1,4 +1,6 @@
 import Bytes
+import Chunks
+import Compaction
 public import Raft
 public import StateMachine
 

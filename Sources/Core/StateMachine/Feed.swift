@@ -1,3 +1,5 @@
+import Bytes
+
 // The feed: changes of keys, session logs and heaps in one order, with what they wrote.
 
 /// A change with its contents, as far as these are still there.
@@ -109,7 +111,7 @@ extension StateMachine {
         switch resource {
         case .keys: history.keys
         case .sessions, .heaps: history.resources
-        case .leases: preconditionFailure("leases have no history")
+        case .leases: invariantFailure("leases have no history")
         }
     }
 

@@ -1,3 +1,5 @@
+public import Bytes
+
 /// A state that its owner changes, and that others on the same thread read in place.
 ///
 /// A copy of ``StateMachine`` retains each of its parts. Swift makes one for every call on a class's property that it
@@ -28,7 +30,7 @@ public final class SharedState {
     public func read<Result>(_ body: (borrowing StateMachine) -> Result) -> Result {
         var result: Result?
         storage.lend { result = body($0) }
-        guard let result else { preconditionFailure("the state was not read") }
+        guard let result else { invariantFailure("the state was not read") }
         return result
     }
 }

@@ -19,7 +19,7 @@ extension StateMachine {
     public mutating func apply(_ entry: LogEntry, decoded: Command? = nil, changingAtMost limit: Int) throws(LongEntry)
         -> Outcome?
     {
-        precondition(
+        invariant(
             entry.index == lastApplied + 1, "entry \(entry.position) applied after \(lastApplied): entries come densely"
         )
         guard entry.kind == .command else {

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 extension StateMachine {
@@ -8,7 +9,7 @@ extension StateMachine {
     ///   - configuration: its members, as an entry at that position would tell them.
     /// - Precondition: `position.index >= lastApplied`: revisions never go back.
     public func rebased(to position: LogPosition, configuration: Configuration) -> StateMachine {
-        precondition(position.index >= lastApplied, "\(position) lies before \(lastApplied), the state's last entry")
+        invariant(position.index >= lastApplied, "\(position) lies before \(lastApplied), the state's last entry")
         var state = self
         state.noted = nil
         state.position = position

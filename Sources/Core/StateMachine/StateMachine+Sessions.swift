@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 // The commands of session logs, with the keys and tags that change in the same entry.
@@ -96,7 +97,7 @@ extension StateMachine {
             return leases.isHeld(claim) ? rejection(ofSessionWrite: inner, under: claim) : .leaseLost
         }
         guard case .session(let command) = operation, case .write(let write) = command.action else {
-            preconditionFailure("only a write of a session log has a dry run")
+            invariantFailure("only a write of a session log has a dry run")
         }
         var plan: WritePlan = WritePlan()
         return rejection(of: write, of: command, under: claim, &plan)

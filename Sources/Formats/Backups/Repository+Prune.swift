@@ -44,7 +44,7 @@ extension Repository {
         if !isDryRun {
             let present: Set<BackupID> = BackupID.all(in: found.snapshots).union(BackupID.all(in: found.manifests))
             let orphans: Set<BackupID> = present.subtracting(finished).subtracting(BackupID.all(in: found.indexes))
-            precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
+            invariant(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
             try removeBackups(expired.union(orphans).map(\.description))
         }
         // Every inventory has the listing of the whole folder, if its cluster has a log.

@@ -44,7 +44,7 @@ extension Repository {
         for stored in selected {
             let id = stored.id
             guard let inventory = inventories.first(where: { $0.cluster == id.cluster }) else {
-                preconditionFailure("\(id) is in no inventory")
+                invariantFailure("\(id) is in no inventory")
             }
             var backup = Verification.Backup(id: id)
             let manifest = try stored.manifest ?? Repository.noting(&backup.damage) { try self.manifest(of: id) }

@@ -55,7 +55,7 @@ public struct ImportedStore {
             if settings.requiresTokens { try builder.requireTokens() }
             state = try builder.finish()
         } catch {
-            preconditionFailure("validated data was rejected by the state: \(error)")
+            invariantFailure("validated data was rejected by the state: \(error)")
         }
         guard state.contentBytes <= settings.maximumStateSize else {
             throw ImportFailure.obstacles([.largeState(size: state.contentBytes)])

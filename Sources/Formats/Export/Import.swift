@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 
 /// Writes the records of an export to a cluster, a window of them at a time.
@@ -100,7 +101,7 @@ public final class Import {
     }
 
     private func upload() throws -> any FileUpload {
-        guard let makeUpload else { preconditionFailure("contents are imported without `makeUpload`") }
+        guard let makeUpload else { invariantFailure("contents are imported without `makeUpload`") }
         return try makeUpload()
     }
 

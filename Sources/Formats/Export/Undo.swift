@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 public import Raft
 public import Replay
@@ -121,7 +122,7 @@ public final class Undo {
                 case .unchanged: asCopies ? .alreadyCopied(to: name) : .unchanged
                 case .differs: asCopies ? .failed("\(name.shown) exists with other contents") : .writtenAgain
                 case .rejected(let failure): .failed(failure.reason)
-                case nil: preconditionFailure("the import of item \(place) has not ended")
+                case nil: invariantFailure("the import of item \(place) has not ended")
                 }
         }
     }
@@ -131,7 +132,7 @@ public final class Undo {
         var policy = WritePolicy(replaced: remains.map { .version(revision: $0.revision, value: $0.value) } ?? .nothing)
         policy.isDryRun = isDryRun
         switch item.contents {
-        case .leasedKey: preconditionFailure("a leased key is not restored")
+        case .leasedKey: invariantFailure("a leased key is not restored")
         case .key(let value, _):
             let ttl: UInt64? = item.deadline.map { min(max($0 - now, Lease.times.lowerBound), Lease.times.upperBound) }
             try job.take(.key(KeyRecord(key: name, value: value, ttl: ttl)), line: line, policy)

@@ -28,7 +28,7 @@ public struct Replay {
     /// - Returns: true if the task is done, and a hash has confirmed its result.
     public mutating func apply(_ page: LogPage, for task: some ReplayTask) throws(ReplayFailure) -> Bool {
         for entry in page.entries where entry.index > state.lastApplied {
-            precondition(entry.index == state.lastApplied + 1, "entry \(entry.index) follows \(state.lastApplied)")
+            invariant(entry.index == state.lastApplied + 1, "entry \(entry.index) follows \(state.lastApplied)")
             try task.apply(entry, to: &state)
             if let unknown = state.unknownEntry {
                 throw ReplayFailure("cannot replay the log of release \(page.head.release): \(unknown)", last: verified)

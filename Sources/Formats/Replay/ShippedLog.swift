@@ -20,7 +20,7 @@ public struct ShippedLog: Sendable {
         self.segments = segments.sorted()
         var furthest: SegmentName?
         for segment in self.segments {
-            precondition(segment.cluster == self.segments[0].cluster, "\(segment) is of another cluster")
+            invariant(segment.cluster == self.segments[0].cluster, "\(segment) is of another cluster")
             if let furthest, furthest.chain == segment.chain, furthest.indexes.overlaps(segment.indexes) {
                 overlaps[segment.chain, default: []] += [furthest, segment]
             }

@@ -1,5 +1,5 @@
 import Bytes
-import CArguments
+import CLinux
 import Glibc
 
 /// The arguments and environment variables of the process.
@@ -11,7 +11,7 @@ public enum Arguments {
     public static var words: [[UInt8]] {
         // The list may even lack the program's name.
         (0..<arguments_count()).dropFirst().map { index in
-            guard let word = arguments_at(index) else { preconditionFailure("argument \(index) is missing") }
+            guard let word = arguments_at(index) else { invariantFailure("argument \(index) is missing") }
             return bytes(word)
         }
     }

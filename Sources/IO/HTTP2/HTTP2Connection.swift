@@ -1,3 +1,4 @@
+import Bytes
 import CNGHTTP2
 
 /// The server side of one HTTP/2 connection (RFC 9113), without I/O: bytes in, events and bytes out. Frames, windows and HPACK are nghttp2's.
@@ -250,4 +251,4 @@ public final class HTTP2Connection {
     private func check(_ status: Int32) { if nghttp2_is_fatal(status) != 0 { hasFailed = true } }
 }
 
-func allocated(_ status: Int32) { precondition(status == 0, "nghttp2 has no memory") }
+func allocated(_ status: Int32) { invariant(status == 0, "nghttp2 has no memory") }

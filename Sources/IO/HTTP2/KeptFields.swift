@@ -1,3 +1,4 @@
+import Bytes
 import CNGHTTP2
 
 /// Collects the request fields that the owner of a connection needs, one head at a time.
@@ -13,7 +14,7 @@ struct KeptFields {
     private var present: UInt64 = 0
 
     init(names: [[UInt8]]) {
-        precondition(names.count <= UInt64.bitWidth, "\(names.count) kept fields exceed the limit of 64")
+        invariant(names.count <= UInt64.bitWidth, "\(names.count) kept fields exceed the limit of 64")
         self.names = names
         lengths = names.map(\.count)
         values = Array(repeating: nil, count: names.count)

@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 
 /// The limit of the process's file descriptors.
@@ -18,7 +19,7 @@ public enum Descriptors {
     private static func current() -> rlimit {
         var limit = rlimit()
         let status = getrlimit(resource, &limit)
-        precondition(status == 0, "getrlimit fails only for bad arguments, but: errno \(errno)")
+        invariant(status == 0, "getrlimit fails only for bad arguments, but: errno \(errno)")
         return limit
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 
 /// Runs blocking work, such as writing and syncing files, on threads of its own.
@@ -94,8 +95,8 @@ class Job: @unchecked Sendable {
         finishedJobs = loop.finishedJobs
     }
 
-    func run() { preconditionFailure("a job without work") }
-    func complete() { preconditionFailure("a job without a result") }
+    func run() { invariantFailure("a job without work") }
+    func complete() { invariantFailure("a job without a result") }
 
     /// Runs on the loop when the thread has finished.
     func ended() {
@@ -124,7 +125,7 @@ private final class TypedJob<Output: Sendable>: Job, @unchecked Sendable {
     }
 
     override func complete() {
-        guard let output else { preconditionFailure("a job ended before it ran") }
+        guard let output else { invariantFailure("a job ended before it ran") }
         completion(output)
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import TLS
 
@@ -104,7 +105,7 @@ public final class EventLoop {
 
     /// Runs until ``stop()`` is called, or nothing is left to wait for.
     public func run() {
-        precondition(!isClosed && !isRunning, "run() on an event loop that is closed or already running")
+        invariant(!isClosed && !isRunning, "run() on an event loop that is closed or already running")
         isRunning = true
         meter.start(now: nowNanoseconds)
         endTurn()
@@ -127,7 +128,7 @@ public final class EventLoop {
     /// - Throws: `EBUSY` if a handle is open or a job is running; the loop stays usable.
     public func close() throws(ReactorError) {
         guard !isClosed else { return }
-        precondition(!isRunning, "close() on a running event loop")
+        invariant(!isRunning, "close() on a running event loop")
         while closingHandles > 0 { uv_run(pointer, UV_RUN_NOWAIT) }
         guard openHandles == 0, uv_loop_alive(pointer) == 0 else {
             let leftover = openHandles > 0 ? "\(openHandles) handles are open" : "jobs are running"
@@ -159,7 +160,7 @@ public final class EventLoop {
         for handle in ownHandles { uv_close(handle, nil) }
         uv_run(pointer, UV_RUN_NOWAIT)
         let status = uv_loop_close(pointer)
-        precondition(status == 0, "libuv kept the event loop: \(status), \(openHandles) handles counted")
+        invariant(status == 0, "libuv kept the event loop: \(status), \(openHandles) handles counted")
         freeMemory()
     }
 

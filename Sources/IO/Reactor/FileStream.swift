@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 
@@ -40,7 +41,7 @@ final class FileStream: ByteStream {
     func stopReading() { isReading = false }
 
     func write(_ piece: UnsafeMutableRawBufferPointer, written: @escaping (Int32) -> Void) {
-        precondition(!isBusy && !isClosed, "a stream takes one piece at a time, while it is open")
+        invariant(!isBusy && !isClosed, "a stream takes one piece at a time, while it is open")
         let bytes = Array(piece)
         piece.deallocate()
         submit({ [descriptor] in Self.write(bytes, to: descriptor) }, then: written)

@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 
 /// The memory of one libuv handle, with a reference to its owner.
@@ -44,7 +45,7 @@ struct Handle<Raw> {
 /// Calls `body` with the owner of a handle. Only for the handle's callbacks.
 @inline(__always)
 func withOwner<Owner: AnyObject>(of handle: UnsafeMutableRawPointer?, _ body: (Owner) -> Void) {
-    guard let data = clibuv_data(handle) else { preconditionFailure("a libuv handle without an owner") }
+    guard let data = clibuv_data(handle) else { invariantFailure("a libuv handle without an owner") }
     // The handle keeps the owner alive until the close callback, so no further retain is needed.
     Unmanaged<Owner>.fromOpaque(data)._withUnsafeGuaranteedRef(body)
 }
@@ -59,7 +60,7 @@ func lendReadBuffer(
 
 /// The last step of closing: releases the owner and frees the memory.
 func releaseHandle(_ handle: UnsafeMutablePointer<uv_handle_t>?) {
-    guard let handle, let data = handle.pointee.data else { preconditionFailure("a libuv handle without an owner") }
+    guard let handle, let data = handle.pointee.data else { invariantFailure("a libuv handle without an owner") }
     let loop = eventLoop(of: handle)
     loop.openHandles -= 1
     loop.closingHandles -= 1
@@ -69,6 +70,6 @@ func releaseHandle(_ handle: UnsafeMutablePointer<uv_handle_t>?) {
 
 /// The loop of a handle. It outlives the handle, whose owner refers to it.
 private func eventLoop(of handle: UnsafeMutablePointer<uv_handle_t>?) -> EventLoop {
-    guard let data = handle?.pointee.loop?.pointee.data else { preconditionFailure("a libuv handle without a loop") }
+    guard let data = handle?.pointee.loop?.pointee.data else { invariantFailure("a libuv handle without a loop") }
     return Unmanaged<EventLoop>.fromOpaque(data).takeUnretainedValue()
 }

@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 import Synchronization
@@ -51,7 +52,7 @@ final class NameLookup: Job, @unchecked Sendable {
 
     override func ended() {
         guard case .finished(let result) = state.withLock({ $0 }) else {
-            preconditionFailure("the look-up of \(host) ended without a result")
+            invariantFailure("the look-up of \(host) ended without a result")
         }
         completion.take()?(result)
     }

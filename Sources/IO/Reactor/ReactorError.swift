@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 public import TLS
@@ -21,7 +22,7 @@ public struct ReactorError: Error, Hashable, CustomStringConvertible {
     /// An error of the operating system.
     /// - Parameter code: an `errno`, positive.
     public init(code: Int32, operation: String) {
-        precondition(code > 0, "\(operation): \(code) is no error")
+        invariant(code > 0, "\(operation): \(code) is no error")
         self.code = code
         self.operation = operation
         tls = nil

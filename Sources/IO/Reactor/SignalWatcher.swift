@@ -1,4 +1,6 @@
+import Bytes
 import CLibUV
+import CLinux
 import Glibc
 
 /// Calls back on the loop when the process receives a signal. It stays alive, and keeps the loop running, until ``close()``.
@@ -37,7 +39,7 @@ public final class SignalWatcher {
         sigemptyset(&set)
         sigaddset(&set, signal)
         let status = pthread_sigmask(change, &set, nil)
-        precondition(status == 0, "the mask of signal \(signal) cannot be changed: errno \(status)")
+        invariant(status == 0, "the mask of signal \(signal) cannot be changed: errno \(status)")
     }
 
     /// Stops watching. Without another watcher the signal has its default effect again. Idempotent.
@@ -51,7 +53,7 @@ public final class SignalWatcher {
     public static func ignorePipe() { ignore([SIGPIPE]) }
 
     /// True if the process ignores a signal, such as SIGHUP under `nohup`.
-    public static func isIgnored(_ signal: Int32) -> Bool { clibuv_ignores(signal) != 0 }
+    public static func isIgnored(_ signal: Int32) -> Bool { process_ignores(signal) }
 
     /// Ignores signals.
     public static func ignore(_ signals: [Int32]) {

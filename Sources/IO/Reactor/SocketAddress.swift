@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 
@@ -81,7 +82,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(INET6_ADDRSTRLEN)) { text in
             let status = withSockaddr { raw, _ in uv_ip_name(raw, text.baseAddress, text.count) }
             guard status == 0, let start = text.baseAddress else {
-                preconditionFailure("an IP address that has no text: \(status)")
+                invariantFailure("an IP address that has no text: \(status)")
             }
             return String(cString: start)
         }

@@ -1,4 +1,6 @@
+import Bytes
 import CLibUV
+import CLinux
 import Glibc
 
 /// Another program, started with this process's environment, working directory and standard streams. It stays alive, and keeps the loop
@@ -25,7 +27,7 @@ public final class Subprocess {
     public init(
         on loop: EventLoop, _ program: String, _ words: [String], ended: @escaping (End) -> Void
     ) throws(ReactorError) {
-        precondition(!words.isEmpty, "a command line without a name")
+        invariant(!words.isEmpty, "a command line without a name")
         self.loop = loop
         self.ended = ended
         var streams = [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO].map { descriptor in
@@ -81,17 +83,17 @@ public final class Subprocess {
 extension Subprocess {
     /// Makes this process the parent of all below it that lose theirs. So it can wait until nothing is left of what it has started.
     public static func adoptOrphans() throws(ReactorError) {
-        guard clibuv_adopt_orphans() == 0 else { throw ReactorError(code: errno, operation: "adopt orphans") }
+        guard process_adopt_orphans() == 0 else { throw ReactorError(code: errno, operation: "adopt orphans") }
     }
 
     /// Gives this process the name that ps(1) and killall(1) go by.
-    public static func rename(_ name: String) { clibuv_set_name(name) }
+    public static func rename(_ name: String) { process_set_name(name) }
 
     /// Starts a program as a shell does, with the signals ignored that this process ignores.
     /// - Returns: its process id.
     public static func start(_ words: [String]) throws(ReactorError) -> Int32 {
         var process: Int32 = 0
-        let code = withArguments(words) { clibuv_start(&process, $0) }
+        let code = withArguments(words) { process_start(&process, $0) }
         guard code == 0 else { throw ReactorError(code: code, operation: "start \(words[0])") }
         return process
     }

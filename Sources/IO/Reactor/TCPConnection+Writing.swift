@@ -1,4 +1,5 @@
 import CLibUV
+import CLinux
 import Glibc
 
 /// Writing. All writes of a turn are sent at its end with one `writev`. If the socket does not accept everything, libuv gets the next piece
@@ -24,14 +25,14 @@ extension TCPConnection {
     }
 
     /// The bytes in the kernel that the peer has not acknowledged.
-    public var kernelQueueBytes: Int { isClosed ? 0 : Int(clibuv_unacknowledged_bytes(descriptor)) }
+    public var kernelQueueBytes: Int { isClosed ? 0 : Int(socket_unacknowledged_bytes(descriptor)) }
 
     /// The written bytes that TCP has not sent yet, in this process and in the kernel.
-    public var unsentBytes: Int { isClosed ? 0 : pendingBytes + Int(clibuv_unsent_bytes(descriptor)) }
+    public var unsentBytes: Int { isClosed ? 0 : pendingBytes + Int(socket_unsent_bytes(descriptor)) }
 
     /// TCP's measurement of the link, in bytes per second: 0 if it has none, and `nil` while no packet is in flight.
     public var deliveryRate: Int? {
-        let rate = isClosed ? -1 : Int(clibuv_delivery_rate(descriptor))
+        let rate = isClosed ? -1 : Int(socket_delivery_rate(descriptor))
         return rate < 0 ? nil : rate
     }
 

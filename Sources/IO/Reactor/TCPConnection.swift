@@ -1,4 +1,6 @@
+import Bytes
 import CLibUV
+import CLinux
 import Glibc
 
 /// A TCP connection with Nagle's algorithm off.
@@ -57,7 +59,7 @@ public final class TCPConnection {
     /// Starts or resumes reading. Has no effect if it is reading already, at the end of the input, or closed.
     public func startReading() {
         guard !isClosed, !isReading, !hasReceivedEnd else { return }
-        precondition(delegate != nil, "reading from \(peer) needs a delegate")
+        invariant(delegate != nil, "reading from \(peer) needs a delegate")
         isReading = true
         resumeReading()
         tellHeldEnd()
@@ -130,10 +132,10 @@ public final class TCPConnection {
     }
 
     /// True if the peer has closed its sending side, also if the bytes before that are still unread.
-    public var hasPeerEnded: Bool { hasReceivedEnd || isClosed || clibuv_has_peer_ended(descriptor) != 0 }
+    public var hasPeerEnded: Bool { hasReceivedEnd || isClosed || socket_has_peer_ended(descriptor) }
 
     /// The time since the kernel last received data, whether or not that has been read.
-    public var inputAgeMilliseconds: UInt64 { isClosed ? 0 : UInt64(clibuv_input_age(descriptor)) }
+    public var inputAgeMilliseconds: UInt64 { isClosed ? 0 : UInt64(socket_input_age(descriptor)) }
 
     /// The socket; -1 while there is none.
     var descriptor: Int32 {

@@ -1,4 +1,6 @@
+import Bytes
 import CLibUV
+import CLinux
 import Glibc
 
 /// A listening TCP socket. It stays alive until ``close()``.
@@ -107,7 +109,7 @@ public final class TCPListener {
         let status = uv_poll_start(handle.pointer, Int32(UV_READABLE.rawValue)) { handle, status, _ in
             withOwner(of: handle) { (listener: TCPListener) in listener.becameReadable(status) }
         }
-        precondition(status == 0, "libuv refuses to watch an open socket: \(status)")
+        invariant(status == 0, "libuv refuses to watch an open socket: \(status)")
     }
 
     private func becameReadable(_ status: Int32) {
@@ -123,7 +125,7 @@ public final class TCPListener {
             guard let onAccept else { return false }
             var accepted: Int32 = -1
             let remote = SocketAddress { raw, length in
-                accepted = clibuv_accept(descriptor, raw, length)
+                accepted = socket_accept(descriptor, raw, length)
                 return accepted
             }
             let code = errno
@@ -146,7 +148,7 @@ public final class TCPListener {
             onAccept(try TCPConnection(on: loop, adopting: accepted, from: remote))
         } catch {
             // libuv refuses only a descriptor that it already has.
-            preconditionFailure("cannot adopt an accepted connection: \(error)")
+            invariantFailure("cannot adopt an accepted connection: \(error)")
         }
     }
 

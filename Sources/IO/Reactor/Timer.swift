@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 
 /// A one-shot or repeating timer. Timers due in the same turn fire in the order of their deadlines.
@@ -16,7 +17,7 @@ public final class Timer {
         do {
             handle = try Handle(on: loop, for: "create a timer", uv_timer_init)
         } catch {
-            preconditionFailure("libuv refuses no timer, but: \(error)")
+            invariantFailure("libuv refuses no timer, but: \(error)")
         }
         handle.retain(self)
     }
@@ -39,7 +40,7 @@ public final class Timer {
             timeout,
             interval
         )
-        precondition(status == 0, "libuv refuses to start an open timer: \(status)")
+        invariant(status == 0, "libuv refuses to start an open timer: \(status)")
     }
 
     /// Lets the loop end although the timer runs.

@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 
@@ -69,7 +70,7 @@ final class WatchedStream: ByteStream {
     }
 
     func write(_ bytes: UnsafeMutableRawBufferPointer, written: @escaping (Int32) -> Void) {
-        precondition(piece == nil && !isClosed, "a stream takes one piece at a time, while it is open")
+        invariant(piece == nil && !isClosed, "a stream takes one piece at a time, while it is open")
         let piece = Outgoing.Piece(request: .allocate(capacity: 1), bytes: bytes)
         self.piece = piece
         self.written = written

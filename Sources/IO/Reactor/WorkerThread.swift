@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import Glibc
 import Synchronization
@@ -24,10 +25,10 @@ final class WorkerThread {
     init(niceness: Int32) {
         mailbox.initialize(to: Mailbox(niceness: niceness))
         let initialised = uv_sem_init(&mailbox.pointee.filled, 0)
-        precondition(initialised == 0, "a semaphore of 0 is always made, but: \(initialised)")
+        invariant(initialised == 0, "a semaphore of 0 is always made, but: \(initialised)")
         let status = uv_thread_create(
             &thread, { WorkerThread.run($0?.assumingMemoryBound(to: Mailbox.self)) }, mailbox)
-        precondition(status == 0, "no thread can be started: raise the limit of processes (\(status))")
+        invariant(status == 0, "no thread can be started: raise the limit of processes (\(status))")
     }
 
     /// Waits for the thread, which has nothing to do: a job that runs keeps the worker alive, and so this thread.
@@ -46,7 +47,7 @@ final class WorkerThread {
     }
 
     private static func run(_ mailbox: UnsafeMutablePointer<Mailbox>?) {
-        guard let mailbox else { preconditionFailure("a thread without its mailbox") }
+        guard let mailbox else { invariantFailure("a thread without its mailbox") }
         // On Linux this concerns one thread. Where it is forbidden, the thread runs like the others.
         if mailbox.pointee.niceness > 0 { nice(mailbox.pointee.niceness) }
         while true {

@@ -1,5 +1,5 @@
 import Bytes
-import CLibUV
+import CLinux
 import Synchronization
 
 /// Threads for computations that would take too long on the event loop: docs/internals/event-loop.md#bounded-turns.

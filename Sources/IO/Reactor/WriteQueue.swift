@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 
 /// The bytes to send, in order. Small chunks are merged, large ones are kept as they are.
@@ -28,7 +29,7 @@ struct WriteQueue {
 
     /// Removes bytes from the front.
     mutating func removeFirst(_ count: Int) {
-        precondition(count <= byteCount, "\(count) bytes sent of \(byteCount)")
+        invariant(count <= byteCount, "\(count) bytes sent of \(byteCount)")
         byteCount -= count
         var rest = count
         while rest > 0 {

@@ -1,5 +1,6 @@
+public import Diagnostics
+import Members
 import Raft
-public import Replica
 
 extension Options {
     /// The settings that the node reports to the other members.

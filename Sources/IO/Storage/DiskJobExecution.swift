@@ -1,4 +1,5 @@
-import CWriteback
+import Bytes
+import CLinux
 import Glibc
 import Raft
 
@@ -146,7 +147,7 @@ struct DiskJobExecution {
     private static func now() -> UInt64 {
         var time = timespec()
         let status = clock_gettime(CLOCK_MONOTONIC, &time)
-        precondition(status == 0, "Linux always has a monotonic clock, but: errno \(errno)")
+        invariant(status == 0, "Linux always has a monotonic clock, but: errno \(errno)")
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 
@@ -194,7 +195,7 @@ struct GatheredWrite {
     private(set) var offset: UInt64
 
     init(buffers: [ArraySlice<UInt8>], offset: UInt64) {
-        precondition(buffers.count <= Self.maximumBuffers, "\(buffers.count) buffers in one write")
+        invariant(buffers.count <= Self.maximumBuffers, "\(buffers.count) buffers in one write")
         self.buffers = buffers.filter { !$0.isEmpty }[...]
         self.offset = offset
     }

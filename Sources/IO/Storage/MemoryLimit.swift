@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 
 /// The memory available to this process.
@@ -34,7 +35,7 @@ public enum MemoryLimit {
     public static var ofMachine: UInt64 {
         let pages = sysconf(Int32(_SC_PHYS_PAGES))
         let size = sysconf(Int32(_SC_PAGESIZE))
-        precondition(pages > 0 && size > 0, "Linux always knows its memory, but: errno \(errno)")
+        invariant(pages > 0 && size > 0, "Linux always knows its memory, but: errno \(errno)")
         return UInt64(pages) * UInt64(size)
     }
 

@@ -1,4 +1,4 @@
-import CWriteback
+import CLinux
 public import Glibc
 
 /// Folders that only their owner can access.

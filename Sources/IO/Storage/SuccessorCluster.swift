@@ -1,4 +1,5 @@
-import CWriteback
+import Bytes
+import CLinux
 import Glibc
 public import Raft
 public import StateMachine
@@ -98,8 +99,8 @@ public enum DirectoryRewrite {
     public static func write(
         _ state: StateMachine, identity: Identity, term: Term, into directory: String
     ) throws(DiskFailure) {
-        precondition(state.position.term <= term, "term \(term) is before the state, which is at \(state.position)")
-        precondition(
+        invariant(state.position.term <= term, "term \(term) is before the state, which is at \(state.position)")
+        invariant(
             state.configuration.member(of: identity.instance)?.nodeID == identity.nodeID,
             "\(identity.nodeID) is not a member of the new cluster's initial configuration")
         try PrivateFolder.make(directory)

@@ -1,3 +1,4 @@
+import Bytes
 import CLibSSL
 
 /// SHA-256 (FIPS 180-4), and a comparison in constant time.
@@ -20,7 +21,7 @@ public enum SHA256 {
     private static func digest(_ bytes: UnsafeRawBufferPointer) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: length) { digest, count in
             let status = EVP_Digest(bytes.baseAddress, bytes.count, digest.baseAddress, nil, algorithm, nil)
-            precondition(status == 1, "OpenSSL has no SHA-256")
+            invariant(status == 1, "OpenSSL has no SHA-256")
             count = length
         }
     }
@@ -42,7 +43,7 @@ public enum SHA256 {
             return digest
         }
 
-        private func check(_ status: Int32) { precondition(status == 1, "OpenSSL has no SHA-256") }
+        private func check(_ status: Int32) { invariant(status == 1, "OpenSSL has no SHA-256") }
     }
 
     /// Compares byte strings in a time that depends on their lengths alone.

@@ -1,3 +1,4 @@
+import Bytes
 import CLibSSL
 
 /// SHA-512 (FIPS 180-4).
@@ -5,7 +6,7 @@ public enum SHA512 {
     public static func digest(_ bytes: [UInt8]) -> [UInt8] {
         var digest = [UInt8](repeating: 0, count: 64)
         let status = EVP_Digest(bytes, bytes.count, &digest, nil, EVP_sha512(), nil)
-        precondition(status == 1, "OpenSSL has no SHA-512")
+        invariant(status == 1, "OpenSSL has no SHA-512")
         return digest
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import CLibSSL
 
 /// Buffers that OpenSSL takes for a socket: reading takes from the bytes that a session is just receiving, writing appends to its output.
@@ -38,6 +39,6 @@ enum SessionBuffers {
 /// Calls `body` with the session that OpenSSL is working for.
 @inline(__always)
 func withSession<Answer>(of bio: OpaquePointer?, _ body: (TLSSession) -> Answer) -> Answer {
-    guard let data = BIO_get_data(bio) else { preconditionFailure("a BIO without a session") }
+    guard let data = BIO_get_data(bio) else { invariantFailure("a BIO without a session") }
     return Unmanaged<TLSSession>.fromOpaque(data)._withUnsafeGuaranteedRef(body)
 }

@@ -1,3 +1,4 @@
+import Bytes
 import CLibSSL
 
 /// One TLS connection over bytes (RFC 8446, RFC 5246): it knows no socket. Belongs to the thread of its event loop.
@@ -92,7 +93,7 @@ public final class TLSSession {
     public func receive(
         _ bytes: UnsafeRawBufferPointer, into plaintext: UnsafeMutableRawBufferPointer
     ) throws(TLSError) -> Int {
-        precondition(
+        invariant(
             plaintext.count >= bytes.count + Self.extraPlaintext,
             "room for \(plaintext.count) bytes when \(bytes.count) are received")
         if let failure { throw failure }
@@ -128,7 +129,7 @@ public final class TLSSession {
     /// Encrypts bytes for the peer, in records of up to 16 KiB.
     /// - Precondition: the session is established.
     public func send(_ bytes: UnsafeRawBufferPointer) throws(TLSError) {
-        precondition(isEstablished, "\(bytes.count) bytes are sent before the handshake is complete")
+        invariant(isEstablished, "\(bytes.count) bytes are sent before the handshake is complete")
         if let failure { throw failure }
         guard !bytes.isEmpty else { return }
         clearErrors()

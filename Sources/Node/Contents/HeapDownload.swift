@@ -1,7 +1,7 @@
 import API
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 import Transport
 

@@ -3,7 +3,7 @@ import Bytes
 import HTTP
 import Raft
 import Reactor
-import Replica
+import ReplicaTypes
 import TLS
 import Transport
 

@@ -1,5 +1,6 @@
 import API
 import Bytes
+import Chunks
 import Console
 import Glibc
 import HTTP

@@ -1,3 +1,5 @@
+import Bytes
+import Chunks
 import Raft
 import Reactor
 import Replica
@@ -63,7 +65,7 @@ extension DiskRunner {
 
 extension ContentDigest {
     init(sha256 digest: [UInt8]) {
-        guard let digest = ContentDigest(bytes: digest) else { preconditionFailure("a SHA-256 has 32 bytes") }
+        guard let digest = ContentDigest(bytes: digest) else { invariantFailure("a SHA-256 has 32 bytes") }
         self = digest
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import Reactor
 import Replica
@@ -133,7 +134,7 @@ private final class SnapshotWriting: Sendable {
     func step() -> DiskRunner.Slice<DiskRunner.SnapshotOutcome> {
         writer.withLock { writer in
             guard let operations = writer?.next() else {
-                guard let result = writer?.result else { preconditionFailure("a snapshot goes on after its end") }
+                guard let result = writer?.result else { invariantFailure("a snapshot goes on after its end") }
                 writer = nil
                 return .last(.written(result))
             }

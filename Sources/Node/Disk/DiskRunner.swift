@@ -1,5 +1,6 @@
-import Bytes
 import API
+import Bytes
+import Compaction
 import Raft
 import Reactor
 import Replica
@@ -108,7 +109,7 @@ final class DiskRunner {
     }
 
     func executor(for jobClass: DiskWorker.JobClass) -> DiskExecutor {
-        guard let executor = executors[jobClass] else { preconditionFailure("no executor for \(jobClass)") }
+        guard let executor = executors[jobClass] else { invariantFailure("no executor for \(jobClass)") }
         return executor
     }
 

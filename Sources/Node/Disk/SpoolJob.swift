@@ -1,5 +1,5 @@
 import Raft
-import Replica
+import ReplicaTypes
 import Storage
 
 /// An operation on the temporary file in which an evicted upload collects the bytes of its next chunk.

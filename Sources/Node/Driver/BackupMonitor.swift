@@ -1,4 +1,4 @@
-import Replica
+import Diagnostics
 import StateMachine
 
 /// Decides what the leader logs about backups: each notice once, not at every check.

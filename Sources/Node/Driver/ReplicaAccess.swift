@@ -1,8 +1,9 @@
 import API
+import Diagnostics
 import HTTP
 import MCP
 import Raft
-public import Replica
+public import ReplicaTypes
 import StateMachine
 public import Transport
 

@@ -1,4 +1,4 @@
-import Replica
+import ReplicaTypes
 import StateMachine
 
 extension ReplicaDriver {

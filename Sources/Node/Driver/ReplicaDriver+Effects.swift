@@ -1,10 +1,12 @@
-import Logging
+import Diagnostics
 import Glibc
+import Logging
 import Raft
 import Reactor
 import Replica
-import StateMachine
+import ReplicaTypes
 import Startup
+import StateMachine
 import Storage
 
 /// Performs the effects of the replica.

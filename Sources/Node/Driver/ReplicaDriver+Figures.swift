@@ -1,5 +1,6 @@
-import Bytes
 import API
+import Bytes
+import Diagnostics
 import Logging
 import Raft
 import Reactor

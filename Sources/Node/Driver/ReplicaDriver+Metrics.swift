@@ -1,9 +1,11 @@
-import Bytes
 import API
+import Bytes
+import Compaction
+import Diagnostics
 import Raft
 import Replica
-import Storage
 import StateMachine
+import Storage
 
 /// The metrics of the replica. Their names are `raftd_`, a part of the node, what is measured, and its unit.
 extension ReplicaDriver {

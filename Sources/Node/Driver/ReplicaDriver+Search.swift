@@ -1,6 +1,6 @@
 import Raft
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Fills the page of a search in steps. The event loop only collects the entries of each, and a worker scans them.

@@ -1,12 +1,16 @@
-import Etcd
 import API
 import Bytes
+import Chunks
+import Diagnostics
+import Etcd
 import HTTP
 import Logging
 import MCP
+import Members
 import Raft
 import Reactor
 import Replica
+import ReplicaTypes
 import Startup
 import StateMachine
 import Storage

@@ -1,9 +1,11 @@
 import API
 import Bytes
+import Diagnostics
 import HTTP
 import Raft
 import Reactor
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Keeps this node's ``Timeline`` and ``Observations``, and collects those of the other members.

@@ -1,7 +1,7 @@
-import Bytes
 import API
+import Bytes
+import Diagnostics
 import Reactor
-import Replica
 
 /// Collects the CPU time of the event loop's turns, and decides which ones an operator hears of.
 struct TurnMonitor {

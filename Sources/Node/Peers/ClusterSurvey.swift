@@ -1,7 +1,7 @@
 import API
+import Diagnostics
 import HTTP
 import Reactor
-import Replica
 
 /// Answers `GET /v1/cluster`: asks all members at once. Who asks meanwhile, or soon after, gets the same answer.
 final class ClusterSurvey {

@@ -1,6 +1,6 @@
+import Members
 import Raft
 import Reactor
-import Replica
 import Transport
 
 /// Chooses among the addresses of the name in `--join`, which may stand for all nodes, including this one.

@@ -1,9 +1,10 @@
-import Bytes
 import API
+import Bytes
 import HTTP
+import Links
+import Members
 import Raft
 import Reactor
-import Replica
 import Transport
 
 /// The request `POST /raft/join` to another node.

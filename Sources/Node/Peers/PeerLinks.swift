@@ -1,7 +1,9 @@
-import MCP
 import API
 import Bytes
 import HTTP
+import Links
+import MCP
+import Members
 import Raft
 import Reactor
 import Replica

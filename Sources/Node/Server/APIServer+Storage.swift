@@ -1,7 +1,8 @@
 import API
+import Diagnostics
 import HTTP
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 import Transport
 

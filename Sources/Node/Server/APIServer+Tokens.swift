@@ -1,7 +1,7 @@
 import API
 import HTTP
 import Reactor
-import Replica
+import ReplicaTypes
 import Startup
 import StateMachine
 

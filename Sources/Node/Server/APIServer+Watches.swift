@@ -1,6 +1,5 @@
 import API
 import HTTP
-import Replica
 import StateMachine
 import Transport
 

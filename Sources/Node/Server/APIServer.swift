@@ -3,9 +3,10 @@ import Bytes
 import EtcdAPI
 import HTTP
 import MCP
+import Members
 import Raft
 import Reactor
-import Replica
+import ReplicaTypes
 import Startup
 import StateMachine
 import TLS

@@ -1,7 +1,7 @@
 import API
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import Startup
 import StateMachine
 import Transport

@@ -1,7 +1,6 @@
 import API
 import Bytes
 import Reactor
-import Replica
 import StateMachine
 import Transport
 

@@ -1,6 +1,6 @@
 import API
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 import Transport
 

@@ -3,7 +3,7 @@ import Bytes
 import MCP
 import Raft
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 import Storage
 import Transport

@@ -1,7 +1,7 @@
 import API
 import Diagnostics
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 import Transport
 

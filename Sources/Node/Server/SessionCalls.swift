@@ -2,7 +2,7 @@ import API
 import HTTP
 import MCP
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 import Transport
 

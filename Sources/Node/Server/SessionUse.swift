@@ -1,6 +1,6 @@
 import API
-import Replica
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// Records in the replicated state which MCP sessions are in use at this node, with one log entry for many sessions.

@@ -1,9 +1,10 @@
 import API
+import Bytes
 import HTTP
 import MCP
 import Raft
 import Reactor
-import Replica
+import ReplicaTypes
 import StateMachine
 import Storage
 import TLS
@@ -220,7 +221,7 @@ final class StreamableHTTPTransport {
             workers.run(.short, while: { handle.isConnected }) { [endpoint] in
                 // discarded: the same bytes were parsed without an error before
                 guard case .session(_, let whole) = try? endpoint.call(request, by: scope.caller) else {
-                    preconditionFailure("a request of a session parses differently the second time")
+                    invariantFailure("a request of a session parses differently the second time")
                 }
                 return endpoint.work(for: whole, revision, sessionLog: log, by: scope.caller)
             } then: { [calls] work in

@@ -1,3 +1,4 @@
+import Bytes
 public import Transport
 
 /// A node that receives load.
@@ -32,7 +33,7 @@ struct LoadConnections {
     var destinationCount: Int { destinations.count }
 
     mutating func distribute(over destinations: [LoadDestination]) {
-        precondition(!destinations.isEmpty, "a load needs a destination")
+        invariant(!destinations.isEmpty, "a load needs a destination")
         self.destinations = destinations
         for number in connections.indices { connections[number].failovers = 0 }
     }

@@ -69,7 +69,7 @@ enum OpenAPI {
         for tag in tags {
             for operation in tag.operations {
                 guard let route = routes[operation.request] else {
-                    preconditionFailure("there is no route \(operation.request)")
+                    invariantFailure("there is no route \(operation.request)")
                 }
                 let words: [String] = operation.request.split(separator: " ").map(String.init)
                 var item: JSONObject = paths[words[1]]?.object ?? JSONObject()
@@ -90,7 +90,7 @@ enum OpenAPI {
         headers += operation.headers
         if writes, tag.kind == .data { headers.append(.idempotencyKey) }
         if route.conditions.contains(.lease) { headers += [.ifLease, .endLease] }
-        precondition(
+        invariant(
             !writes || (route.body == .unused) == (operation.body.document == nil),
             "the route and the description of \(operation.request) disagree about its body")
         var parameters: [JSONValue] = headers.map {
@@ -128,7 +128,7 @@ enum OpenAPI {
         case .metrics: "metrics"
         case .administrator: "administrator"
         case .joiningNode: "joining-node"
-        case .node, .relay: preconditionFailure("\(route.path.text) is internal")
+        case .node, .relay: invariantFailure("\(route.path.text) is internal")
         }
     }
 

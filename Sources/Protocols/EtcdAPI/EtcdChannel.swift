@@ -1,3 +1,4 @@
+import Bytes
 public import Etcd
 public import HTTP
 public import ReplicaTypes
@@ -38,7 +39,7 @@ extension EtcdChannel {
     public func needsPermit(for _: Int) -> Bool { false }
 
     public func reserve(_: Int, then _: @escaping (ResponseBudget.Permit) -> Void) {
-        preconditionFailure("a channel needs a permit, and has no budget")
+        invariantFailure("a channel needs a permit, and has no budget")
     }
 
     public func send(pieces: [[UInt8]], holding _: ResponseBudget.Permit?) { send(Array(pieces.joined())) }

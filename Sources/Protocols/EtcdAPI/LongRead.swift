@@ -1,3 +1,4 @@
+import Bytes
 import Etcd
 import HTTP
 import StateMachine
@@ -62,7 +63,7 @@ final class LongRead {
             case .suspended(let cost): advance(nextCost: cost, completion)
             case .finished(let result): completion(result)
             case .measured(let byteCount): measured?(byteCount)
-            case nil: preconditionFailure("a read continued after its end")
+            case nil: invariantFailure("a read continued after its end")
             }
         }
     }

@@ -36,7 +36,7 @@ extension MCPEndpoint {
             } catch {
                 return .failure(error)
             }
-        case .message, .stream, .end: preconditionFailure("a call without requests has no work")
+        case .message, .stream, .end: invariantFailure("a call without requests has no work")
         }
     }
 }

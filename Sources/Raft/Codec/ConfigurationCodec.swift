@@ -26,7 +26,7 @@ public enum ConfigurationCodec {
     /// - Precondition: `configuration` satisfies its invariants, since it ends up in the log of every node.
     public static func encode(_ configuration: Configuration) -> [UInt8] {
         if let violation = violation(in: configuration.members, nextNumber: configuration.nextNumber) {
-            preconditionFailure(violation)
+            invariantFailure(violation)
         }
         var writer = ByteWriter(reserving: 64 + 128 * configuration.members.count)
         writer.append(version)

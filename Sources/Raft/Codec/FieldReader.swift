@@ -103,13 +103,13 @@ extension ByteWriter {
     /// - Precondition: 1 to `maximum` bytes of UTF-8; whoever took the text from outside has seen to it.
     mutating func append(text: String, maximum: Int) {
         let count = text.utf8.count
-        precondition(1...maximum ~= count, "a text of \(count) bytes where 1 to \(maximum) belong: \(text)")
+        invariant(1...maximum ~= count, "a text of \(count) bytes where 1 to \(maximum) belong: \(text)")
         appendLengthPrefixed(text)
     }
 
     /// - Precondition: at most `maximum`: whoever made the batch has kept to the limit.
     mutating func append(count: Int, maximum: Int) {
-        precondition(count <= maximum, "\(count) elements exceed the limit of \(maximum)")
+        invariant(count <= maximum, "\(count) elements exceed the limit of \(maximum)")
         appendVarint(UInt64(count))
     }
 }

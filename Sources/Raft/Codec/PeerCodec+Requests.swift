@@ -211,7 +211,7 @@ extension PeerCodec {
         var index = message.previous.index
         for entry in message.entries {
             index += 1
-            precondition(entry.index == index, "entry \(entry.position) where index \(index) belongs")
+            invariant(entry.index == index, "entry \(entry.position) where index \(index) belongs")
             let (term, kind, payload) = (entry.term, entry.kind, entry.payload)
             writer.bytes.append(atMost: 9 + UInt64(payload.count).varintByteCount + payload.count) { output in
                 output.append(word: term)

@@ -13,7 +13,7 @@ extension PeerCodec {
     }
 
     static func append(_ piece: InstallSnapshot, to writer: inout ByteWriter) {
-        precondition(
+        invariant(
             piece.bytes.count <= maximumPieceSize, "a piece of \(piece.bytes.count) bytes exceeds \(maximumPieceSize)")
         append(piece.position, to: &writer)
         writer.append(piece.size)

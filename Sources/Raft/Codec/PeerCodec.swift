@@ -91,7 +91,7 @@ public enum PeerCodec {
 
     private static func append(_ header: PeerHeader, kind: UInt8, to writer: inout ByteWriter) {
         let nodeID = header.sender.nodeID.utf8
-        precondition(1...maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
+        invariant(1...maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
         // Swift 6.2 crashes if a closure takes the span of a view that it captures.
         let nodeIDBytes = nodeID.span
         writer.bytes.append(atMost: maximumMetadataSize) { output in
@@ -120,7 +120,7 @@ public enum PeerCodec {
     }
 
     private static func sealed(_ writer: inout ByteWriter) -> [UInt8] {
-        precondition(
+        invariant(
             writer.count + checksumSize <= maximumFrameSize, "a message of \(writer.count) bytes exceeds the limit")
         writer.append(CRC32C.checksum(writer.bytes))
         return writer.bytes

@@ -1,3 +1,5 @@
+import Bytes
+
 // Configurations as entries of the log (thesis 4.1): in force when appended, undone when truncated.
 //
 // Before the voters change, the majority that will decide afterwards proves that it is alive. Otherwise the removal of one voter right
@@ -99,7 +101,7 @@ extension Raft {
         do {
             configurations.append((entry.index, try ConfigurationCodec.decode(entry.payload)))
         } catch {
-            preconditionFailure("the configuration at \(entry.position) cannot be read: \(error)")
+            invariantFailure("the configuration at \(entry.position) cannot be read: \(error)")
         }
     }
 
@@ -157,8 +159,8 @@ extension Raft {
 
     /// Puts the next configuration in force: at once if the voters stay the same, else after a proof.
     mutating func reconfigure(_ next: Configuration, now: Instant) {
-        precondition(canReconfigure, "a configuration is changed while another change, or a transfer, is under way")
-        precondition(configuration.mayBecome(next), "\(configuration) may not become \(next) in one step")
+        invariant(canReconfigure, "a configuration is changed while another change, or a transfer, is under way")
+        invariant(configuration.mayBecome(next), "\(configuration) may not become \(next) in one step")
         guard next.voters.map(\.number) != configuration.voters.map(\.number) else {
             return putInForce(next, now: now)
         }

@@ -74,7 +74,7 @@ extension Raft {
 
     mutating func setHardState(_ state: HardState) {
         guard state != hardState else { return }
-        precondition(state.currentTerm >= hardState.currentTerm, "the current term fell")
+        invariant(state.currentTerm >= hardState.currentTerm, "the current term fell")
         hardState = state
         ready.hardState = state
     }

@@ -1,3 +1,5 @@
+import Bytes
+
 // AppendEntries and heartbeats at a follower: thesis 3.5.
 
 extension Raft {
@@ -53,7 +55,7 @@ extension Raft {
     /// The entries that the log lacks or holds with another term, and all that follow them. Entries that are already here stay: a message
     /// may arrive late or twice.
     private func missingEntries(of request: AppendEntries) -> ArraySlice<LogEntry> {
-        precondition(
+        invariant(
             request.entries.allSatisfy { $0.index != log.base.index || $0.term == log.base.term },
             "the leader holds another entry than \(log.base), which is committed")
         return request.entries.drop { $0.index <= log.base.index || log.matches($0.position) }
@@ -67,7 +69,7 @@ extension Raft {
     }
 
     private mutating func truncate(after index: LogIndex) {
-        precondition(index >= commitIndex, "entry \(index + 1) is committed (\(commitIndex)) and would be truncated")
+        invariant(index >= commitIndex, "entry \(index + 1) is committed (\(commitIndex)) and would be truncated")
         let handedToLog = ready.entries.first.map { $0.index - 1 } ?? log.lastIndex
         log.truncate(after: index)
         ready.entries.removeAll { $0.index > index }

@@ -1,8 +1,10 @@
+import Bytes
+
 // Log replication and commitment: thesis 3.5 and 3.6.2, check-quorum 6.2.
 
 extension Raft {
     mutating func becomeLeader(now: Instant) {
-        precondition(role == .candidate, "only a candidate becomes leader")
+        invariant(role == .candidate, "only a candidate becomes leader")
         role = .leader
         leader = identity
         progress = []
@@ -143,7 +145,7 @@ extension Raft {
         guard let member = member(number) else { return }
         let before = progress[place].nextIndex - 1
         guard let term = log.term(at: before) else {
-            preconditionFailure("nextIndex \(before + 1) outside the log")
+            invariantFailure("nextIndex \(before + 1) outside the log")
         }
         let append = AppendEntries(
             previous: LogPosition(index: before, term: term), entries: entries, leaderCommit: commitIndex)

@@ -1,3 +1,5 @@
+import Bytes
+
 // A log that begins after a snapshot: thesis 5.1 and 5.2. Snapshots are made, sent and loaded outside the engine.
 
 extension Raft {
@@ -10,8 +12,8 @@ extension Raft {
     mutating func installSnapshot(
         _ position: LogPosition, configuration: Configuration, configurationIndex: LogIndex
     ) {
-        precondition(needsSnapshot(at: position), "a snapshot at \(position) would replace a log that holds it")
-        precondition(
+        invariant(needsSnapshot(at: position), "a snapshot at \(position) would replace a log that holds it")
+        invariant(
             configurationIndex <= position.index, "a configuration at \(configurationIndex) beyond \(position)")
         wasMember = wasMemberForSure
         log.reset(to: position)
@@ -26,7 +28,7 @@ extension Raft {
     /// Forgets the entries that a durable snapshot covers, and the configurations before the one in force at its end.
     mutating func compact(through position: LogPosition) {
         guard position.index > log.base.index else { return }
-        precondition(position.index <= handedOutIndex, "\(position) is compacted, and not applied (\(handedOutIndex))")
+        invariant(position.index <= handedOutIndex, "\(position) is compacted, and not applied (\(handedOutIndex))")
         log.compact(through: position)
         wasMember = wasMemberForSure
         let last = configurations.lastIndex { $0.index <= position.index } ?? 0
@@ -48,7 +50,7 @@ extension Raft {
 
     mutating func snapshotSent(to member: Member.Number, _ position: LogPosition, now: Instant) {
         guard isLeader, let place = progress.firstIndex(where: { $0.number == member }) else { return }
-        precondition(position.index <= commitIndex, "a snapshot at \(position) of what is not committed was sent")
+        invariant(position.index <= commitIndex, "a snapshot at \(position) of what is not committed was sent")
         progress[place].installed(position.index, now: now)
     }
 

@@ -110,9 +110,9 @@ public struct Raft: Sendable {
         seed: UInt64,
         now: Instant
     ) {
-        precondition(commitIndex <= log.lastIndex, "commit index \(commitIndex) beyond the log's end \(log.lastIndex)")
-        precondition(commitIndex >= log.base.index, "commit index \(commitIndex) below the log's base \(log.base)")
-        precondition(log.lastPosition.term <= hardState.currentTerm, "the log's last term is beyond the current one")
+        invariant(commitIndex <= log.lastIndex, "commit index \(commitIndex) beyond the log's end \(log.lastIndex)")
+        invariant(commitIndex >= log.base.index, "commit index \(commitIndex) below the log's base \(log.base)")
+        invariant(log.lastPosition.term <= hardState.currentTerm, "the log's last term is beyond the current one")
         self.identity = identity
         self.settings = settings
         self.hardState = hardState
@@ -240,7 +240,7 @@ public struct Raft: Sendable {
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
             .ping, .suspend, .joinCheck, .withdraw:
-            preconditionFailure("not a message of the engine: \(request.body)")
+            invariantFailure("not a message of the engine: \(request.body)")
         }
     }
 
@@ -262,14 +262,14 @@ public struct Raft: Sendable {
         case .refused, .timeoutNow: break
         case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
             .ping, .joinCheck, .affiliation:
-            preconditionFailure("not a message of the engine: \(response.body)")
+            invariantFailure("not a message of the engine: \(response.body)")
         }
     }
 
     private mutating func handOutCommitted() {
         guard handedOutIndex < commitIndex else { return }
         guard let entries = log.slice(from: handedOutIndex + 1, through: commitIndex, maxBytes: .max) else {
-            preconditionFailure("entry \(handedOutIndex + 1) left memory before it was handed out")
+            invariantFailure("entry \(handedOutIndex + 1) left memory before it was handed out")
         }
         ready.committed = entries
         handedOutIndex = commitIndex
@@ -316,19 +316,19 @@ extension Raft {
     /// Checks what must hold after every step, in release builds too. O(members).
     @inline(__always)
     func checkInvariants() {
-        precondition(commitIndex <= log.lastIndex, "commitIndex \(commitIndex) > last index \(log.lastIndex)")
-        precondition(handedOutIndex <= commitIndex, "handed out \(handedOutIndex) > commitIndex \(commitIndex)")
-        precondition(persistedIndex <= log.lastIndex, "persisted \(persistedIndex) > last index \(log.lastIndex)")
-        precondition(
+        invariant(commitIndex <= log.lastIndex, "commitIndex \(commitIndex) > last index \(log.lastIndex)")
+        invariant(handedOutIndex <= commitIndex, "handed out \(handedOutIndex) > commitIndex \(commitIndex)")
+        invariant(persistedIndex <= log.lastIndex, "persisted \(persistedIndex) > last index \(log.lastIndex)")
+        invariant(
             log.lastPosition.term <= currentTerm, "last term \(log.lastPosition.term) > current \(currentTerm)")
-        precondition(log.windowFirst <= handedOutIndex + 1, "an entry left memory before it was handed out")
-        precondition(isLeader == (leader == identity), "leader is \(String(describing: leader)), role is \(role)")
+        invariant(log.windowFirst <= handedOutIndex + 1, "an entry left memory before it was handed out")
+        invariant(isLeader == (leader == identity), "leader is \(String(describing: leader)), role is \(role)")
         guard isLeader else { return }
-        precondition(termStartIndex <= log.lastIndex, "a leader without an entry of its own term")
+        invariant(termStartIndex <= log.lastIndex, "a leader without an entry of its own term")
         for progress in progress {
-            precondition(progress.matchIndex < progress.nextIndex, "member \(progress.number): match >= next")
-            precondition(progress.matchIndex <= log.lastIndex, "member \(progress.number): match beyond the log")
-            precondition(progress.nextIndex <= log.lastIndex + 1, "member \(progress.number): next beyond the log")
+            invariant(progress.matchIndex < progress.nextIndex, "member \(progress.number): match >= next")
+            invariant(progress.matchIndex <= log.lastIndex, "member \(progress.number): match beyond the log")
+            invariant(progress.nextIndex <= log.lastIndex + 1, "member \(progress.number): next beyond the log")
         }
     }
 }

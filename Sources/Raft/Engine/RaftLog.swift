@@ -1,3 +1,5 @@
+import Bytes
+
 /// The log as the engine sees it: the term of every entry, and the newest entries themselves.
 ///
 /// Terms are kept as runs, so a million entries of one term cost one run. Committed entries that have left memory are read from disk when
@@ -66,7 +68,7 @@ public struct RaftLog: Sendable {
 
     /// Records the term of an entry that recovery leaves on disk.
     public mutating func noteOnDisk(_ position: LogPosition) {
-        precondition(entries.isEmpty, "entries on disk come before entries in memory")
+        invariant(entries.isEmpty, "entries on disk come before entries in memory")
         extendRuns(to: position)
     }
 
@@ -77,9 +79,9 @@ public struct RaftLog: Sendable {
     }
 
     private mutating func extendRuns(to position: LogPosition) {
-        precondition(position.index == lastIndex + 1, "entry \(position) after \(lastPosition) leaves a gap")
+        invariant(position.index == lastIndex + 1, "entry \(position) after \(lastPosition) leaves a gap")
         if runs.last?.term != position.term {
-            precondition(
+            invariant(
                 position.term >= lastPosition.term, "entry \(position) after \(lastPosition) lowers the term")
             runs.append(Run(first: position.index, term: position.term))
         }
@@ -89,7 +91,7 @@ public struct RaftLog: Sendable {
     /// Drops every entry above `index`.
     /// - Precondition: `base.index <= index`
     public mutating func truncate(after index: LogIndex) {
-        precondition(index >= base.index, "entry \(index + 1) is compacted (\(base)) and would be truncated")
+        invariant(index >= base.index, "entry \(index + 1) is compacted (\(base)) and would be truncated")
         while lastIndex > index, entries.count > head {
             windowByteCount -= entries.removeLast().byteCount
             lastIndex -= 1
@@ -130,7 +132,7 @@ public struct RaftLog: Sendable {
     /// Drops everything up to `position`, which becomes the base.
     /// - Precondition: the log holds `position`.
     public mutating func compact(through position: LogPosition) {
-        precondition(matches(position), "\(position) is compacted, and the log up to \(lastPosition) does not hold it")
+        invariant(matches(position), "\(position) is compacted, and the log up to \(lastPosition) does not hold it")
         while head < entries.count, entries[head].index <= position.index { forgetFirst() }
         dropForgotten()
         let next = runs.firstIndex { $0.first > position.index + 1 } ?? runs.count

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Forms a new cluster from empty nodes that were started with `--peers`. The value holds one node's view: it takes the peers' responses
 /// and answers their hellos. Its owner repeats the hellos to the peers until this node's log has an entry.
 ///
@@ -33,7 +35,7 @@ public struct Formation: Sendable {
         self.isAddressExplicit = isAddressExplicit
         self.peers = peers
         contacts = Array(repeating: Contact(), count: peers.count)
-        precondition(
+        invariant(
             Formation.areDistinct(identity, address, peers),
             "an id or address twice among \(identity)@\(address) and its peers \(peers)")
     }

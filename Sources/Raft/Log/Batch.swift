@@ -61,7 +61,7 @@ enum Batch {
         _ entries: ArraySlice<LogEntry>, number: UInt64, commitIndex: LogIndex, length: Int, seed: CRC32C,
         into writer: inout ByteWriter
     ) {
-        precondition(length <= Int(UInt32.max), "a batch of \(length) bytes is larger than its format can tell")
+        invariant(length <= Int(UInt32.max), "a batch of \(length) bytes is larger than its format can tell")
         let start = writer.count
         let count = UInt32(entries.count)
         writer.bytes.append(atMost: BatchHeader.size) { header in
@@ -93,7 +93,7 @@ enum Batch {
             checksum.update(writer.bytes.span.extracting(record..<record + 4))
         }
         writer.replace(checksum.value, at: start + 32)
-        precondition(writer.count == start + length, "a batch came out longer or shorter than its parts")
+        invariant(writer.count == start + length, "a batch came out longer or shorter than its parts")
     }
 
     /// The damage of a batch whose header is valid.
@@ -108,7 +108,7 @@ enum Batch {
     /// - Throws: the damage; a damaged batch gives no entries.
     static func decode(_ header: BatchHeader, in bytes: [UInt8], at start: Int) throws(Damage) -> [LogEntry] {
         let end = start + header.length
-        precondition(end <= bytes.count, "a batch is decoded as a whole")
+        invariant(end <= bytes.count, "a batch is decoded as a whole")
         var entries: [LogEntry] = []
         entries.reserveCapacity(min(header.count, header.length / recordHeaderSize))
         var checksum = header.checksum

@@ -32,7 +32,7 @@ public struct FormatFile: Sendable, Equatable {
         nodeID: String, instance: InstanceID, clusterID: ClusterID, formerClusterID: ClusterID = .none,
         diskFormat: DiskFormat = .oldestWritable
     ) {
-        precondition(clusterID == .none || formerClusterID == .none, "a member that waits to become one")
+        invariant(clusterID == .none || formerClusterID == .none, "a member that waits to become one")
         self.nodeID = nodeID
         self.instance = instance
         self.clusterID = clusterID

@@ -23,7 +23,7 @@ public enum MetaFile {
             JSONObject.Member(
                 key: "voted_for_instance", value: state.votedFor.map { .string($0.instance.description) } ?? .null),
         ])
-        precondition(bytes.count <= size, "a hard state of \(bytes.count) bytes: the node id is too long")
+        invariant(bytes.count <= size, "a hard state of \(bytes.count) bytes: the node id is too long")
         bytes.insert(contentsOf: [UInt8](repeating: UInt8(ascii: " "), count: size - bytes.count), at: bytes.count - 1)
         return bytes
     }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The result of reading a log directory.
 public struct Recovery: Sendable {
     /// Ready for use once `repairs` are done.
@@ -24,7 +26,7 @@ public struct Recovery: Sendable {
         public let clusterID: ClusterID
 
         public init(position: LogPosition, isReceived: Bool, clusterID: ClusterID) {
-            precondition(position.index > 0 && clusterID != .none, "a snapshot holds the entry that made the cluster")
+            invariant(position.index > 0 && clusterID != .none, "a snapshot holds the entry that made the cluster")
             self.position = position
             self.isReceived = isReceived
             self.clusterID = clusterID

@@ -73,7 +73,7 @@ struct SegmentHeader: Sendable, Equatable {
     let preparedSize: UInt64
 
     func encode(into writer: inout ByteWriter) {
-        precondition(writer.count == 0, "a segment header stands at the start of its file")
+        invariant(writer.count == 0, "a segment header stands at the start of its file")
         writer.append(Self.magic)
         writer.append(Self.formatVersion)
         writer.append(clusterID.high)

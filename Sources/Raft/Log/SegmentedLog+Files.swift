@@ -16,9 +16,9 @@ extension SegmentedLog {
 
     /// A batch of `length` bytes follows in the newest segment.
     mutating func note(_ entries: ArraySlice<LogEntry>, length: UInt64) {
-        guard var tail, let place = segments.indices.last else { preconditionFailure("a batch lies in a segment") }
+        guard var tail, let place = segments.indices.last else { invariantFailure("a batch lies in a segment") }
         for entry in entries {
-            precondition(
+            invariant(
                 entry.index == lastPosition.index + 1 && entry.term >= lastPosition.term,
                 "entry \(entry.position) does not continue a log that ends at \(lastPosition)")
             lastPosition = entry.position
@@ -72,7 +72,7 @@ extension SegmentedLog {
 
     /// The operations of the last `preparation()` are done.
     public mutating func preparationFinished() {
-        guard case .underWay(let path) = nextFile else { preconditionFailure("no segment is being prepared") }
+        guard case .underWay(let path) = nextFile else { invariantFailure("no segment is being prepared") }
         nextFile = .ready(path: path)
         leaveGrowingTail()
     }
@@ -80,7 +80,7 @@ extension SegmentedLog {
     /// The operations of the last `preparation()` could not be done for want of space.
     /// - Returns: the operations that remove the file, if the first operation was done. The next `preparation()` makes another one.
     public mutating func preparationFailed() -> [DiskOperation] {
-        guard case .underWay(let path) = nextFile else { preconditionFailure("no segment is being prepared") }
+        guard case .underWay(let path) = nextFile else { invariantFailure("no segment is being prepared") }
         nextFile = .none
         return [.remove(path: path)]
     }
@@ -129,14 +129,14 @@ extension SegmentedLog {
     /// - Precondition: a received snapshot of `position` is durable under its name; `clusterID` is known.
     /// - Returns: the operations, in order.
     public mutating func reset(to position: LogPosition, commitIndex: LogIndex) -> [DiskOperation] {
-        precondition(position.index > 0, "a snapshot holds an entry at least")
+        invariant(position.index > 0, "a snapshot holds an entry at least")
         segments = []
         lastPosition = position
         inFlight = nil
         var operations: [DiskOperation] = []
         startSegment([], length: BatchHeader.size, commitIndex: commitIndex, into: &operations)
         note([], length: UInt64(BatchHeader.size))
-        guard let segment = segments.last else { preconditionFailure("a batch lies in a segment") }
+        guard let segment = segments.last else { invariantFailure("a batch lies in a segment") }
         return operations + removeSegments(below: segment.number)
     }
 

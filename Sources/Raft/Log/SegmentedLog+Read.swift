@@ -23,7 +23,7 @@ extension SegmentedLog {
         guard index >= firstIndex, index <= lastPosition.index else { return nil }
         let segment = segments[segments.partitionPoint { $0.firstIndex > index } - 1]
         let next = segment.marks.partitionPoint { $0.firstIndex > index }
-        precondition(next > 0, "every entry of a segment lies behind its first offset")
+        invariant(next > 0, "every entry of a segment lies behind its first offset")
         let start = segment.marks[next - 1].offset
         var end = segment.end
         if next < segment.marks.count, end - start > UInt64(maxBytes) {

@@ -12,7 +12,7 @@ public struct SegmentedLog: Sendable {
         public var maxBatchSize: Int
 
         public init(segmentSize: UInt64 = 64 << 20, maxBatchSize: Int = 4 << 20) {
-            precondition(segmentSize >= 256 && maxBatchSize >= 256, "a segment has room for a header and a batch")
+            invariant(segmentSize >= 256 && maxBatchSize >= 256, "a segment has room for a header and a batch")
             self.segmentSize = segmentSize
             self.maxBatchSize = maxBatchSize
         }
@@ -68,7 +68,7 @@ public struct SegmentedLog: Sendable {
     /// that entry was truncated and another founds the cluster.
     public var clusterID: ClusterID {
         didSet {
-            precondition(lastPosition == .zero || clusterID == oldValue, "segments of one log belong to one cluster")
+            invariant(lastPosition == .zero || clusterID == oldValue, "segments of one log belong to one cluster")
         }
     }
 
@@ -140,10 +140,10 @@ public struct SegmentedLog: Sendable {
     /// crash brings the entries back, which is as if the truncation had not happened yet.
     /// - Precondition: the log holds `last`.
     public mutating func truncate(after last: LogPosition) {
-        precondition(last.index <= lastPosition.index, "the log ends at \(lastPosition), before \(last)")
-        precondition(last.index + 1 >= firstIndex, "the log begins at index \(firstIndex), behind \(last)")
+        invariant(last.index <= lastPosition.index, "the log ends at \(lastPosition), before \(last)")
+        invariant(last.index + 1 >= firstIndex, "the log begins at index \(firstIndex), behind \(last)")
         guard last.index < lastPosition.index else {
-            precondition(last.term == lastPosition.term, "the log ends at \(lastPosition), not at \(last)")
+            invariant(last.term == lastPosition.term, "the log ends at \(lastPosition), not at \(last)")
             return
         }
         forget(after: last.index)
@@ -241,8 +241,8 @@ public struct SegmentedLog: Sendable {
     private func encode(
         _ entries: ArraySlice<LogEntry>, length: Int, commitIndex: LogIndex, into writer: inout ByteWriter
     ) {
-        precondition(clusterID != .none, "a log belongs to a cluster before anything is written")
-        guard let segment = segments.last else { preconditionFailure("a batch lies in a segment") }
+        invariant(clusterID != .none, "a log belongs to a cluster before anything is written")
+        guard let segment = segments.last else { invariantFailure("a batch lies in a segment") }
         Batch.encode(
             entries, number: nextBatch, commitIndex: commitIndex, length: length, seed: segment.seed, into: &writer)
     }

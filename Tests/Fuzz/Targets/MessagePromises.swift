@@ -2,7 +2,7 @@ import API
 import Bytes
 import MCP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The promises to an MCP client that sends its messages on a connection of its own, one a line.

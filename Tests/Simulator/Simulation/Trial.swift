@@ -1,4 +1,6 @@
 import Bytes
+import Chunks
+import Members
 import Raft
 import Replica
 import StateMachine

@@ -32,9 +32,12 @@ sudo ln -sfn ../libexec/swift/lib/swift /sysroot/usr/lib/swift
 sudo ln -sfn /usr/libexec/swift/lib/clang /sysroot/usr/libexec/swift/lib/clang
 [[ -e /sysroot/lib ]] || sudo ln -s usr/lib /sysroot/lib
 export PKG_CONFIG_LIBDIR=/sysroot/usr/lib/aarch64-linux-gnu/pkgconfig
-export PKG_CONFIG_PATH=$PKG_CONFIG_LIBDIR RAFTD_TARGETS="raftd raftctl"
-scripts/lib/swift-build --destination /sources/arm64.json -debug-info-format none --disable-index-store \
-    -Xswiftc -wmo -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo
+export PKG_CONFIG_PATH=$PKG_CONFIG_LIBDIR
+for program in raftd raftctl; do
+    scripts/lib/swift-build --product $program --destination /sources/arm64.json -debug-info-format none \
+        --disable-index-store -Xswiftc -wmo -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2 \
+        -Xswiftc -no-emit-module-separately-wmo
+done
 """
 
 

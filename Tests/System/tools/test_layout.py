@@ -44,10 +44,7 @@ def test_every_test_file_is_in_a_tier():
     assert outside(files("**/test_*.py"), settings["testpaths"]) == [REPOSITORY / "examples/test_refund.py"]
     assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}
     manifest = (REPOSITORY / "Package.swift").read_text()
-    targets = [f"Tests/{name}" for name in re.findall(r'\.tests\(\s*"(\w+)"', manifest)]
-    targets += [f"Tests/Unit/Support/{name}" for name in re.findall(r'\.support\(\s*"(\w+)"', manifest)]
-    targets += [f"Tests/Simulator/{name}" for name in re.findall(r'\.module\(\s*"(\w+)"', manifest)]
-    assert outside(files("Tests/*.swift"), targets + re.findall(r'path: "(.+?)"', manifest)) == []
+    assert outside(files("Tests/*.swift"), re.findall(r'path: "(.+?)"', manifest)) == []
 
 
 def test_every_linter_is_in_a_tier():

@@ -16,7 +16,7 @@ BUILD_FAILED = 69
 def toolchain_options(scratch_path: Path, tuning: str) -> list[str]:
     """`tuning` has the other arguments of scripts/lib/swift-options."""
     command: list[str | Path] = [REPOSITORY / "scripts/lib/swift-options", scratch_path, *tuning.split()]
-    options = subprocess.check_output(command, text=True).split()
+    options = subprocess.check_output(command, text=True).splitlines()
     if _lacks_testing_overlay():
         options += ["-Xswiftc", "-Xfrontend", "-Xswiftc", "-disable-cross-import-overlays"]
     return options
@@ -83,7 +83,7 @@ DEBUG = _separate(
 OPTIMIZED = _separate(
     "optimized",
     "release",
-    "-Onone -warnings-as-errors",
+    "--optimize-request-path -warnings-as-errors",
     "-enable-testing -enforce-exclusivity=checked -assert-config Debug",
 )
-"""As scripts/build compiles, with the run-time checks of a debug build. Package.swift overrides -Onone."""
+"""As scripts/build compiles, with the run-time checks of a debug build."""

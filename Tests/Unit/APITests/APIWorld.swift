@@ -2,6 +2,7 @@ import Bytes
 import HTTP
 import Raft
 import Replica
+import ReplicaTypes
 import Requests
 import StateMachine
 

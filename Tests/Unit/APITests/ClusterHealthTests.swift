@@ -1,6 +1,8 @@
 import Bytes
+import Diagnostics
 import HTTP
 import Raft
+import ReplicaTypes
 import Requests
 import Testing
 

@@ -1,8 +1,9 @@
 import Bytes
+import Diagnostics
 import HTTP
 import Raft
-import StateMachine
 import Requests
+import StateMachine
 import Testing
 
 @testable import API

@@ -1,8 +1,8 @@
 import Bytes
 import HTTP
-import Replica
-import StateMachine
+import ReplicaTypes
 import Requests
+import StateMachine
 import Testing
 
 @testable import API

@@ -1,6 +1,6 @@
 import Bytes
 import HTTP
-import Replica
+import ReplicaTypes
 import Requests
 import Testing
 

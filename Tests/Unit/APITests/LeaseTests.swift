@@ -1,7 +1,7 @@
 import HTTP
-import Replica
-import StateMachine
+import ReplicaTypes
 import Requests
+import StateMachine
 import Testing
 
 @testable import API

@@ -1,8 +1,8 @@
-import API
 import Bytes
+import Diagnostics
 import Raft
-import StateMachine
 import Requests
+import StateMachine
 import Testing
 
 @testable import API

@@ -1,7 +1,8 @@
 import Bytes
+import Diagnostics
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import Requests
 import StateMachine
 

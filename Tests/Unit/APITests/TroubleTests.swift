@@ -1,3 +1,4 @@
+import Diagnostics
 import Foundation
 import Testing
 
@@ -6,7 +7,8 @@ import Testing
 @Suite struct TroubleTests {
     /// An alert and the log tell the operator to do the same.
     @Test func alertsHaveTheSameCures() throws {
-        let file = URL(filePath: #filePath).appending(path: "../../../../deploy/prometheus/raftd.rules.yml").standardized
+        let file = URL(filePath: #filePath).appending(path: "../../../../deploy/prometheus/raftd.rules.yml")
+            .standardized
         let rules = try String(contentsOf: file, encoding: .utf8).split(whereSeparator: \.isWhitespace).joined(
             separator: " ")
         let (peer, instance) = ("{{ $labels.peer }}", "{{ $labels.instance }}")

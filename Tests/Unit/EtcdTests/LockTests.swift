@@ -1,6 +1,6 @@
 import API
 import Etcd
-import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 

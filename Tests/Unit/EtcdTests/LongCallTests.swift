@@ -1,7 +1,6 @@
 import API
 import Etcd
 import HTTP
-import Replica
 import StateMachine
 import Testing
 

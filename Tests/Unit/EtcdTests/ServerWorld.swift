@@ -1,8 +1,9 @@
 import API
+import Diagnostics
 import Etcd
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 

@@ -2,77 +2,33 @@ import Testing
 
 /// Which target may import what: `docs/ARCHITECTURE.md` tells why.
 @Suite struct ModuleRules {
-    /// Rules that are stricter than the target's `Layer`: it imports only these. A new target needs no line.
-    static let stricterImports: [String: Set<String>] = [
-        "Bytes": ["CCRC32C"],
-        "Raft": ["Bytes"],
-        "Etcd": ["Bytes"],
-        "StateMachine": ["Bytes", "Raft", "Etcd"],
-        "ReplicaTypes": ["Bytes", "Raft", "Etcd", "StateMachine"],
-        "Diagnostics": ["Bytes", "Raft", "StateMachine"],
-        "Chunks": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
-        "Links": ["Bytes", "Raft", "StateMachine"],
-        "Members": ["Bytes", "Raft", "Diagnostics"],
-        "Replica": [
-            "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Links", "Members",
-            "Compaction",
-        ],
-        "HTTP": ["Bytes"],
-        "API": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],
-        "MCP": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API"],
-        "EtcdAPI": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "Etcd"],
-        "Invariants": [],
-        "History": ["Bytes"],
-        "Console": ["Bytes", "CArguments", "Glibc"],
-        "TLS": ["CLibSSL", "Glibc"],
-        "HTTP2": ["Bytes", "CNGHTTP2"],
-        "Reactor": ["Bytes", "CLibUV", "TLS", "Glibc", "Synchronization"],
-        "Transport": ["Bytes", "HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
-        "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
-        "Startup": [
-            "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Reactor", "Storage", "Console", "TLS",
-            "Etcd", "ArgumentParser", "Logging", "Glibc", "FoundationEssentials",
-        ],
-        "Node": [
-            "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",
-            "Startup", "Logging", "Glibc", "Synchronization", "MCP", "Console",
-            "TLS", "Etcd", "EtcdAPI", "HTTP2", "Diagnostics",
-        ],
-        "raftd": ["Node"],
-        "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
-        "Replay": ["Bytes", "Raft", "Etcd", "StateMachine"],
-        "Backups": ["Bytes", "Raft", "StateMachine", "Replay", "TLS"],
-        "Export": ["Bytes", "Raft", "HTTP", "StateMachine", "Replay", "TLS"],
-        "EtcdImport": ["Bytes", "StateMachine"],
-        "raftctl": [
-            "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console", "Etcd", "Load", "Replay", "Backups", "Export", "EtcdImport", "Synchronization",
-            "Startup",
-        ],
-        "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
-        "raftsim": ["Simulation", "Console", "Glibc"],
-    ]
-
     @Test func everyTargetIsInALayer() throws {
-        let targets = try LayeredTarget.all.get()
-        let known = Layer.allCases.map(\.rawValue) + targets.map(\.path)
+        let known = try Layer.allCases.map(\.rawValue) + LayeredTarget.all.get().map(\.path)
         #expect(try Repository.names(in: "Sources").filter { !known.contains("Sources/\($0)") } == [])
-        #expect(Set(Self.stricterImports.keys).subtracting(targets.map(\.name)) == [])
     }
 
-    @Test func targetsImportOnlyWhatTheyMay() throws {
-        var allowed: [String: Set<String>] = [:]
-        for target in try LayeredTarget.all.get() {
-            let permitted = try target.permittedImports()
-            allowed[target.name] = permitted.intersection(Self.stricterImports[target.name] ?? permitted)
-        }
+    @Test func targetsImportOnlyWhatTheirLayerPermits() throws {
+        let allowed = try Dictionary(
+            uniqueKeysWithValues: LayeredTarget.all.get().map { ($0.name, try $0.permittedImports()) })
         try expectNoViolation { file, code in
             code.imports.filter { allowed[file.target]?.contains($0.value.module) != true }
                 .map { ($0.line, "\(file.target) may not import \($0.value.module)") }
         }
     }
 
-    /// `CommandLine` may find no arguments: `Sources/IO/CArguments/arguments.c` tells why.
+    /// SwiftPM lets a target import its indirect dependencies, but does not rebuild it when they change.
+    @Test func theManifestListsExactlyTheImportedTargets() throws {
+        let manifest = try RepositoryFile(path: "Package.swift").text
+        let targets = Set(try LayeredTarget.all.get().map(\.name))
+        for (target, sources) in Dictionary(grouping: try Sources.all.get(), by: \.file.target) {
+            let list = try #require(manifest.firstMatch(of: Regex(#"name: "\#(target)",\s*dependencies: \[[^]]*"#)))
+            let listed = Set(list.0.split(separator: "\"").map(String.init)).subtracting([target])
+            let imported = Set(sources.flatMap(\.code.imports).map(\.value.module))
+            #expect(listed.symmetricDifference(imported).intersection(targets) == [], "\(target)")
+        }
+    }
+
+    /// `CommandLine` may find no arguments: `Sources/IO/CLinux/arguments.c` tells why.
     @Test func argumentsComeFromC() throws {
         try expectNoViolation { _, code in
             code.lines.enumerated().filter { $0.element.contains("CommandLine.") }

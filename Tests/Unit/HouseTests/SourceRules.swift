@@ -12,6 +12,13 @@ import Testing
         }
     }
 
+    @Test func brokenInvariantsKeepTheirMessage() throws {
+        try expectNoViolation { _, code in
+            code.lines.enumerated().filter { $1.contains("precondition(") || $1.contains("preconditionFailure(") }
+                .map { ($0.offset + 1, "a release build drops the message of a precondition; use `invariant`") }
+        }
+    }
+
     @Test func failuresAreNotSwallowed() throws {
         try expectNoViolation(swallowedFailures)
     }

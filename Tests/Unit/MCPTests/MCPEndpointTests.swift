@@ -2,9 +2,9 @@ import API
 import Bytes
 import HTTP
 import Raft
-import Replica
-import StateMachine
+import ReplicaTypes
 import Requests
+import StateMachine
 import Testing
 
 @testable import MCP

@@ -1,5 +1,5 @@
-import Replica
 import Bytes
+import ReplicaTypes
 import StateMachine
 import Testing
 

@@ -1,4 +1,5 @@
 import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 

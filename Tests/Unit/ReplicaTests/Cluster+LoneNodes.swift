@@ -1,3 +1,4 @@
+import Diagnostics
 import Raft
 import Replica
 import Simulation

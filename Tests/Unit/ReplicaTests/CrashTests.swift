@@ -1,9 +1,11 @@
+import Chunks
 import Raft
 import Replica
-@testable import Simulation
 import StateMachine
 import Testing
 import Tiers
+
+@testable import Simulation
 
 /// Many crashes and faults under load, and that the harness would notice.
 @Suite struct CrashTests {

@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 

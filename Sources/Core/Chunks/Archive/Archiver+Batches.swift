@@ -53,13 +53,13 @@ extension Archiver {
             switch batch.work {
             case .rewriting(let sources): start(.rewrite(archive, sources, loaded, limits), now: turn.now)
             case .merging(let runs): start(.merge(archive, runs, loaded, limits), now: turn.now)
-            case .archiving: preconditionFailure("the archiver got blocks that it did not request")
+            case .archiving: invariantFailure("the archiver got blocks that it did not request")
             }
         case .batch(let built):
             logs.queue = logs.queue.dropFirst(built.finishedLogs)
             guard !built.command.isEmpty else { return }
             enter(.uploading(built.command, store.uploadPacks(built, turn.view)), now: turn.now)
-        case .loss: preconditionFailure("the archiver got the result of a repair")
+        case .loss: invariantFailure("the archiver got the result of a repair")
         }
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 public import Diagnostics
 public import Raft
 import ReplicaTypes
@@ -178,7 +179,7 @@ public struct Archiver {
     /// Takes the index of the entry of an ``Output/propose(_:)``.
     public mutating func proposed(at index: LogIndex, now: Instant) {
         guard case .uploading(let command, let upload) = batch.phase else {
-            preconditionFailure("entry \(index) has a batch that the archiver did not propose")
+            invariantFailure("entry \(index) has a batch that the archiver did not propose")
         }
         lastEntry = (index, now)
         batch.rejectedBlocks = nil

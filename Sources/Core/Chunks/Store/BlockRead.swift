@@ -176,7 +176,7 @@ extension ChunkStore {
     private func finish(_ read: BlockRead) {
         blockReads.running -= 1
         blockReads.byteCount -= read.reservedBytes
-        precondition(blockReads.running >= 0 && blockReads.byteCount >= 0, "the budget for blocks is negative")
+        invariant(blockReads.running >= 0 && blockReads.byteCount >= 0, "the budget for blocks is negative")
         switch (read.reader, read.failure) {
         case (.ticket(let ticket), _): tickets.finish(ticket, with: .blocks(read.loaded))
         case (.query(_, let id, _), let failure?), (.client(let id), let failure?): answer(.failed(failure), to: id)

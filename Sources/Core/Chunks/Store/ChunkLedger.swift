@@ -161,7 +161,7 @@ public struct ChunkLedger: Sendable {
 
     /// Switches to a rebased copy, and carries over what has happened to files since the copy was taken.
     mutating func replace(by rebased: ChunkLedger, rebasedOn state: StateMachine) {
-        guard let changed else { preconditionFailure("a rebased ledger without the changes since its copy") }
+        guard let changed else { invariantFailure("a rebased ledger without the changes since its copy") }
         var ledger: ChunkLedger = rebased
         for id in changed.sorted() {
             let current: Entry? = self[id]

@@ -145,7 +145,7 @@ extension ChunkStore {
         var window: Uploads.Window = uploads.windows[call.holder] ?? Uploads.Window()
         window.count -= 1
         window.bytes -= call.weight
-        precondition(window.count >= 0 && window.bytes >= 0, "the upload window of \(call.holder) is negative")
+        invariant(window.count >= 0 && window.bytes >= 0, "the upload window of \(call.holder) is negative")
         uploads.windows[call.holder] = window
         guard var holder = upload.holders[call.holder], holder.round == call.round else { return }
         defer { upload.holders[call.holder] = holder }

@@ -1,3 +1,4 @@
+import Bytes
 import Diagnostics
 public import Raft
 import ReplicaTypes
@@ -181,7 +182,7 @@ public final class ChunkStore {
         case .blocks(let read): if case .archive(.blocks(let blocks)) = result { blocksLoaded(blocks, for: read, view) }
         case .ticket(let ticket): if case .archive(let result) = result { tickets.finish(ticket, with: result) }
         case .loss: if case .archive(.loss(let loss)) = result { lossFound(loss, view) }
-        case nil: preconditionFailure("chunk job \(id) was not started")
+        case nil: invariantFailure("chunk job \(id) was not started")
         }
     }
 
@@ -211,19 +212,19 @@ public final class ChunkStore {
     /// The store now owes this request exactly one call of ``answer(_:to:)`` or ``handOver(_:as:)``.
     func accept(_ request: ClientRequest.ID) {
         let isNew: Bool = openRequests.insert(request).inserted
-        precondition(isNew, "request \(request) was accepted twice")
+        invariant(isNew, "request \(request) was accepted twice")
     }
 
     func answer(_ answer: Answer, to request: ClientRequest.ID) { handOver(request, as: .answer(answer, to: request)) }
 
     func handOver(_ request: ClientRequest.ID, as output: ChunkOutput) {
         let wasOpen: Bool = openRequests.remove(request) != nil
-        precondition(wasOpen, "request \(request) got a second response")
+        invariant(wasOpen, "request \(request) got a second response")
         emit(output)
     }
 
     func reply(_ response: ChunkResponse, to header: PeerHeader, token: UInt64) {
-        precondition(openPeerRequests > 0, "a request of \(header.sender) got a second response")
+        invariant(openPeerRequests > 0, "a request of \(header.sender) got a second response")
         openPeerRequests -= 1
         emit(.reply(response, to: header, token: token))
     }

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import ReplicaTypes
 import StateMachine
@@ -98,7 +99,7 @@ extension ChunkStore {
             guard ledger.isRemovable(id, at: sweep, pins: view.state.backups.holds) else { continue }
             guard !ledger.wasInUse(id, atAnyOf: collector.pinnedRevisions) else { continue }
             if hasSpace, let shippedThrough, ledger.wasAdded(id, after: shippedThrough) { continue }
-            precondition(ledger[id]?.references == 0 && !view.state.contents.hasPack(id), "the chunk \(id) is in use")
+            invariant(ledger[id]?.references == 0 && !view.state.contents.hasPack(id), "the chunk \(id) is in use")
             ledger.change(id) { $0.file = .absent }
             taken.append(id)
         }

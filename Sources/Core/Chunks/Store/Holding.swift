@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -38,7 +39,7 @@ extension ChunkStore {
 
     private func respond(_ response: ChunkResponse, to hold: PendingHold, now: Instant) {
         let id: Chunk.ID = hold.request.chunk.id
-        precondition(response != .held || ledger[id]?.file == .durable, "the chunk \(id) was promised before its fsync")
+        invariant(response != .held || ledger[id]?.file == .durable, "the chunk \(id) was promised before its fsync")
         switch hold.sender {
         case .member(let header, let token): reply(response, to: header, token: token)
         case .upload(let request): holdAnswered(request, response, now: now)

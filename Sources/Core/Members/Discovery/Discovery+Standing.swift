@@ -1,3 +1,4 @@
+import Bytes
 public import Diagnostics
 import Raft
 
@@ -18,9 +19,9 @@ extension Discovery {
 
     /// The only place that changes the standing.
     func handle(_ event: Standing.Event) {
-        precondition(event != .acceptedInvitation || !isSuspended, "a suspended node would discard its data")
+        invariant(event != .acceptedInvitation || !isSuspended, "a suspended node would discard its data")
         standing = standing.after(event)
-        precondition(standing != .renamed || !predecessors.isEmpty, "a renamed node has no former ID")
+        invariant(standing != .renamed || !predecessors.isEmpty, "a renamed node has no former ID")
     }
 
     /// Derives the standing from the flags and the directory: at the start, and when a reason to wait has ended.

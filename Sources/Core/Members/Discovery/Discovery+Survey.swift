@@ -1,3 +1,4 @@
+import Bytes
 import Diagnostics
 import Raft
 
@@ -170,7 +171,7 @@ extension Discovery {
     }
 
     private func startAfresh(_ view: View) {
-        precondition(!takeover.hasData, "a node with data starts afresh")
+        invariant(!takeover.hasData, "a node with data starts afresh")
         handle(.acceptedInvitation)
         report(.info, "this node has no data: restarting to form a cluster with its --peers")
         var format = FormatFile(

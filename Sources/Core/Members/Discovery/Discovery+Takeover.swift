@@ -1,3 +1,4 @@
+import Bytes
 import Diagnostics
 import Raft
 
@@ -13,7 +14,7 @@ extension Discovery {
 
     /// An invitation that this node has sent was certainly not accepted.
     public func noteInvitationDeclined() {
-        precondition(takeover.openInvitations > 0, "an invitation has ended twice")
+        invariant(takeover.openInvitations > 0, "an invitation has ended twice")
         takeover.openInvitations -= 1
     }
 
@@ -26,7 +27,7 @@ extension Discovery {
         // The sender will find the new instance.
         if isStartingAfresh { return .refused(.otherInstance) }
         guard let reason = objection(toJoining: header.clusterID, view) else {
-            precondition(!takeover.hasData || !view.hasEntries, "a node with data accepts an invitation")
+            invariant(!takeover.hasData || !view.hasEntries, "a node with data accepts an invitation")
             accept(invitation, from: header)
             return .invite(.accepted)
         }

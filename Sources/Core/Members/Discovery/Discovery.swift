@@ -1,3 +1,4 @@
+import Bytes
 import Diagnostics
 public import Raft
 
@@ -110,7 +111,7 @@ public final class Discovery {
     /// The node belongs to a cluster now.
     public func noteFormed() {
         guard !isSettled else { return }
-        precondition(!isDiscarding, "a directory that is being discarded has formed a cluster")
+        invariant(!isDiscarding, "a directory that is being discarded has formed a cluster")
         if isForming { formation = nil }
         if survey == nil { findings.removeAll() }
         handle(.lostDiskReplaced)

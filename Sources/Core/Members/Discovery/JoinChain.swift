@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// Follows `--join` from one waiting node to the next, to find nodes that wait for each other.
@@ -25,7 +26,7 @@ struct JoinChain {
 
     /// Takes the result of a ``Raft/JoinCheck/target``. Returns the address to ask next; `nil` ends the walk.
     mutating func take(_ result: Discovery.QueryResult, own: Identity) -> String? {
-        guard let visited = path else { preconditionFailure("a result outside a walk") }
+        guard let visited = path else { invariantFailure("a result outside a walk") }
         var ended = JoinChain()
         switch result {
         case .failure, .starting: break

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The leader's exchange with a node that is to join: it identifies the node, has it connect back, and invites it if
@@ -90,7 +91,7 @@ public struct Enrollment: Sendable {
     }
 
     private mutating func takeRequest() -> Request {
-        precondition(failures < Self.maximumFailures, "the join of \(nodeID) continues after its rejection")
+        invariant(failures < Self.maximumFailures, "the join of \(nodeID) continues after its rejection")
         defer { inFlight = .hello }
         return inFlight
     }

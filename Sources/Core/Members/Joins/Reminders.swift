@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// Decides what to send to a node that has a member's ID and address, but a cluster of its own
@@ -23,7 +24,7 @@ public struct Reminders: Sendable {
         for node: PeerHeader, at member: Member, of members: Configuration, address: String, unconfirmed: [Member],
         _ sightings: Sightings, now: Instant
     ) -> [PeerRequest.Body] {
-        precondition(members[member.number] != nil, "\(member.name) is not a member")
+        invariant(members[member.number] != nil, "\(member.name) is not a member")
         guard node.clusterID != members.clusterID, member.nodeID == node.sender.nodeID else { return [] }
         if let last = last[member.number], last.instance == node.sender.instance, now < last.next { return [] }
         last[member.number] = (node.sender.instance, now.advanced(byMilliseconds: Self.intervalMilliseconds))

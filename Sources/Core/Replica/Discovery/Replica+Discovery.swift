@@ -1,4 +1,6 @@
 import Bytes
+import Links
+import Members
 import Raft
 import StateMachine
 

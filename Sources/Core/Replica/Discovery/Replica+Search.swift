@@ -1,3 +1,6 @@
+import Diagnostics
+import Links
+import Members
 public import Raft
 
 // Members that have moved: this node searches for them, reaches them at their new addresses, and as leader writes these into the

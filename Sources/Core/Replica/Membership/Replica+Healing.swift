@@ -1,4 +1,6 @@
 import Bytes
+import Diagnostics
+import Members
 import Raft
 import StateMachine
 

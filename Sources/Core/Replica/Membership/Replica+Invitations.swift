@@ -1,3 +1,5 @@
+import Links
+import Members
 import Raft
 
 // Executes the decisions of `Enrollment` and `Reminders`.

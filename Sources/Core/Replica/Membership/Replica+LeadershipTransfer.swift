@@ -1,4 +1,7 @@
 import Bytes
+import Chunks
+import Diagnostics
+import Links
 import Raft
 import StateMachine
 

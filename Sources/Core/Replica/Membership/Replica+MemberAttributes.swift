@@ -1,3 +1,4 @@
+import Links
 import Raft
 import StateMachine
 

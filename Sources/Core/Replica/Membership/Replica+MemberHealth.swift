@@ -1,4 +1,7 @@
 import Bytes
+import Diagnostics
+import Links
+import Members
 import Raft
 
 // Members that answer, fall silent, die, or lose entries that their disks had synced.

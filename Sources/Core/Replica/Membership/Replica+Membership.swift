@@ -1,4 +1,6 @@
 import Bytes
+import Diagnostics
+import Members
 import Raft
 
 /// An operator's request that this node carries out as leader, or that waits for its turn.

@@ -1,3 +1,6 @@
+import Chunks
+import Diagnostics
+import Links
 public import Raft
 import StateMachine
 

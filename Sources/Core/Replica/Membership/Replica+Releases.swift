@@ -1,3 +1,5 @@
+import Diagnostics
+import Members
 import Raft
 import StateMachine
 

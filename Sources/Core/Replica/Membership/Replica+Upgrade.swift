@@ -1,4 +1,6 @@
+import Diagnostics
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // The gate for disk formats. An operation is proposed or forwarded only once this node's state has its

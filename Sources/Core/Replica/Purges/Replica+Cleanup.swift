@@ -1,3 +1,5 @@
+import Chunks
+import Compaction
 import Raft
 import StateMachine
 

@@ -1,3 +1,6 @@
+import Chunks
+import Diagnostics
+import Members
 import Raft
 public import StateMachine
 

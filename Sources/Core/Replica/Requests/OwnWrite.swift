@@ -1,4 +1,5 @@
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// The kinds of writes that a node makes without a client. Each is retried until the state shows its effect.

@@ -1,5 +1,8 @@
 import Bytes
+import Chunks
+import Links
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// Committed entries that did not fit into their turn.

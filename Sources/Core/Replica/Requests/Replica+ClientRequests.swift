@@ -1,5 +1,9 @@
 import Bytes
+import Chunks
+import Links
+import Members
 public import Raft
+import ReplicaTypes
 import StateMachine
 
 // Requests of this node's clients: each is taken or refused, and answered when its time is up at the latest.

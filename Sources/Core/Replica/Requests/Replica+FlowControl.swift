@@ -1,4 +1,7 @@
+import Compaction
+import Links
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // A majority confirms entries whatever the slowest member does. Under large writes that one would fall behind the entries in memory, then behind the log, and

@@ -1,6 +1,8 @@
 import Bytes
 import Etcd
+import Links
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// Writes on their way from this node to the leader, and from other nodes to this one.

@@ -1,4 +1,5 @@
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// A leader's timer for the ticks of the state's clock for keys. All times are readings of its ``LeaseClock``.

@@ -1,4 +1,6 @@
+import Links
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // The time that a lease has left. Only the leader knows it, so other nodes ask there.

@@ -1,4 +1,7 @@
+import Bytes
+import Diagnostics
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// The time that a leader gives leases. Only the leader measures it, by its monotonic clock. A new one begins anew, except
@@ -148,7 +151,7 @@ extension Replica {
                 continue
             }
             guard let countdown = leases.running[claim.token] else {
-                preconditionFailure("a lease is in the queue without a countdown")
+                invariantFailure("a lease is in the queue without a countdown")
             }
             if countdown.end > reading {
                 leases.lookAgain(at: claim, countdown, now: now)

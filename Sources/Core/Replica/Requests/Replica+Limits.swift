@@ -1,4 +1,9 @@
+import Chunks
+import Compaction
+import Diagnostics
+import Members
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // The limits that a leader checks before it logs a write: a majority must have disk space, and the state must not become too large.

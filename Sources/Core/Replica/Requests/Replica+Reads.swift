@@ -1,5 +1,8 @@
 import Bytes
+import Chunks
+import Links
 import Raft
+public import ReplicaTypes
 import StateMachine
 
 /// Linearizable reads (thesis 6.4): each waits for an index that a leader has confirmed, then for that index to be applied.

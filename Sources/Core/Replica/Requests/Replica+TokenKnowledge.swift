@@ -1,4 +1,5 @@
 public import Raft
+public import ReplicaTypes
 import StateMachine
 
 // No node serves anybody against a token that was made, changed or revoked, once that is acknowledged. A node judges requests by the tokens that it knows, for a

@@ -1,6 +1,10 @@
 import Bytes
+import Chunks
 import Etcd
+import Links
+import Members
 import Raft
+import ReplicaTypes
 import StateMachine
 
 /// The writes that this node has to see through: those of its clients, and its own.

@@ -1,5 +1,6 @@
 import Etcd
 import Raft
+public import ReplicaTypes
 public import StateMachine
 
 extension StateMachine {

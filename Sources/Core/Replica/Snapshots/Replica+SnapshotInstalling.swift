@@ -1,5 +1,9 @@
 import Bytes
+import Chunks
+import Compaction
+import Diagnostics
 import Raft
+import ReplicaTypes
 import StateMachine
 
 // The replacement of log and state by a received snapshot (thesis 5.3, figure 5.3).
@@ -88,7 +92,7 @@ extension Replica {
 
     /// The snapshot and the log behind it are durable.
     func snapshotInstalled(now: Instant) {
-        guard let key = receiver.key else { preconditionFailure("a snapshot was installed that nobody sent") }
+        guard let key = receiver.key else { invariantFailure("a snapshot was installed that nobody sent") }
         receiver.reset()
         receiver.hasFile = false
         receiver.trouble = nil

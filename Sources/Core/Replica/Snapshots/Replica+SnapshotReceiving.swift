@@ -1,3 +1,6 @@
+import Chunks
+import Compaction
+import Diagnostics
 import Raft
 import StateMachine
 

@@ -1,3 +1,6 @@
+import Compaction
+import Diagnostics
+import Links
 import Raft
 import StateMachine
 

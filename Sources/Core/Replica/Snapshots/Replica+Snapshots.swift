@@ -1,3 +1,8 @@
+import Bytes
+import Chunks
+import Compaction
+import Diagnostics
+import Links
 public import Raft
 import StateMachine
 
@@ -98,7 +103,7 @@ extension Replica {
         let base = log.firstIndex - 1
         guard base > raft.log.base.index else { return }
         guard let term = raft.log.term(at: base) else {
-            preconditionFailure("the log was compacted through \(base), beyond its end \(raft.log.lastIndex)")
+            invariantFailure("the log was compacted through \(base), beyond its end \(raft.log.lastIndex)")
         }
         raft.step(.compacted(LogPosition(index: base, term: term)), now: now)
     }

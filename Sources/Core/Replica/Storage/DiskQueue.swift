@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The work that waits for the disk, and the messages that wait for that work. One job of the log class is in flight. Hard state goes
@@ -91,13 +92,13 @@ struct DiskQueue {
     /// Drops the entries that wait, since a snapshot replaces their log.
     /// - Returns: the messages that waited for them, none of which is true any more
     mutating func abandonEntries() -> [Outbound] {
-        precondition(inFlight == nil && hardState == nil, "a log is abandoned between two jobs")
+        invariant(inFlight == nil && hardState == nil, "a log is abandoned between two jobs")
         defer { (truncateAfter, entries, byteCount, behindNext) = (nil, [], 0, []) }
         return behindNext
     }
 
     mutating func started(_ id: DiskJob.ID, _ work: Work, now: Instant) {
-        precondition(inFlight == nil, "one log job at a time")
+        invariant(inFlight == nil, "one log job at a time")
         inFlight = Job(id: id, work: work, since: now)
     }
 
@@ -108,7 +109,7 @@ struct DiskQueue {
     /// - Returns: its work, and the messages that waited for it
     mutating func completed(_ id: DiskJob.ID) -> (work: Work, released: [Outbound]) {
         guard let job = inFlight, job.id == id else {
-            preconditionFailure("disk job \(id) is not in flight")
+            invariantFailure("disk job \(id) is not in flight")
         }
         inFlight = nil
         switch job.work {

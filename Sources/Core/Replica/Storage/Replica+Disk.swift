@@ -1,4 +1,9 @@
 import Bytes
+import Chunks
+import Compaction
+import Diagnostics
+import Links
+import Members
 import Raft
 import StateMachine
 

@@ -1,4 +1,7 @@
 import Bytes
+import Chunks
+import Compaction
+import Diagnostics
 public import Raft
 
 /// The replacement of a small file.
@@ -90,7 +93,7 @@ extension Replica {
     /// the node.
     func diskStalled(_ id: DiskJob.ID, _ completed: Int, reason: String, now: Instant) {
         guard let job = storage.running.removeValue(forKey: id), completed < job.operations.count else {
-            preconditionFailure("disk job \(id) has stalled, but has nothing left to do")
+            invariantFailure("disk job \(id) has stalled, but has nothing left to do")
         }
         let retryAt = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
         switch job.jobClass {

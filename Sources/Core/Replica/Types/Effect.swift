@@ -1,4 +1,9 @@
+public import Chunks
+public import Compaction
+public import Diagnostics
+public import Links
 public import Raft
+public import ReplicaTypes
 public import StateMachine
 
 /// The work that a replica hands out. The owner performs effects in order and decides nothing itself.

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The events of the future: a binary heap by time, then by the order in which they were added.
@@ -65,7 +66,7 @@ public struct EventQueue<Event> {
     }
 
     private mutating func take(_ slot: Int) -> Event {
-        guard let event = events[slot] else { preconditionFailure("slot \(slot) holds no event") }
+        guard let event = events[slot] else { invariantFailure("slot \(slot) holds no event") }
         events[slot] = nil
         freeSlots.append(slot)
         return event

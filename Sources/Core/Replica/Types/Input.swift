@@ -1,4 +1,8 @@
+public import Chunks
+public import Links
+public import Members
 public import Raft
+public import ReplicaTypes
 public import StateMachine
 
 /// Everything that reaches a replica from outside.

@@ -1,3 +1,6 @@
+public import Chunks
+public import Links
+public import Members
 public import Raft
 
 /// The settings of a replica beyond those of the engine. Times are in milliseconds, sizes in bytes.

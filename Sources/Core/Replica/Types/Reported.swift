@@ -1,3 +1,4 @@
+import Diagnostics
 import Raft
 
 /// The last reports to the operator, so that only news is logged.

@@ -1,3 +1,4 @@
+import Chunks
 public import Raft
 import StateMachine
 

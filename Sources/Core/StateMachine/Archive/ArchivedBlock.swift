@@ -50,7 +50,7 @@ public struct ArchivedBlock: Sendable, Equatable {
 
     /// - Complexity: O(entries).
     var entries: [Entry] {
-        do { return try readOutline() } catch { preconditionFailure("the outline of a block is corrupt: \(error)") }
+        do { return try readOutline() } catch { invariantFailure("the outline of a block is corrupt: \(error)") }
     }
 
     func entries(in range: Range<UInt64>) -> ArraySlice<Entry> {

@@ -23,7 +23,7 @@ struct BlockTable: Sendable {
         var block: ArchivedBlock {
             var reader = ByteReader(descriptor)
             do { return try ArchivedBlock(reading: &reader, validates: false) } catch {
-                preconditionFailure("the descriptor of a block is corrupt: \(error)")
+                invariantFailure("the descriptor of a block is corrupt: \(error)")
             }
         }
 
@@ -46,7 +46,7 @@ struct BlockTable: Sendable {
 
     /// - Precondition: a log refers to the block.
     subscript(id: ArchivedBlock.ID) -> ArchivedBlock {
-        guard let block = get(id) else { preconditionFailure("a session log refers to the unknown block \(id)") }
+        guard let block = get(id) else { invariantFailure("a session log refers to the unknown block \(id)") }
         return block
     }
 
@@ -90,7 +90,7 @@ struct BlockTable: Sendable {
     /// Adds or removes a reference. A block is removed with its last one.
     mutating func refer(to id: ArchivedBlock.ID, _ indexes: Range<UInt64>, times: Int) {
         let key = id.key
-        guard let old = rows.get(key) else { preconditionFailure("a session log refers to the unknown block \(id)") }
+        guard let old = rows.get(key) else { invariantFailure("a session log refers to the unknown block \(id)") }
         var row = old
         if indexes.count == row.entryCount {
             row.whole += Int32(times)

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// New packs, and the command that adds them once the members have stored them.
@@ -58,7 +59,7 @@ extension SessionArchive {
         }
         var batch = writer.finish(digest: digest) { _, _ in true }
         // Apply cannot check the hash of a block whose first entries are trimmed by then.
-        precondition(
+        invariant(
             batch.command.blocks.allSatisfy { $0.hash == hashes[$0.id] },
             "resident entries differ from their hash: test the memory of this machine")
         batch.command.moves = moves

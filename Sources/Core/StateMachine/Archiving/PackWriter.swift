@@ -69,7 +69,7 @@ struct PackWriter {
                 files[extent.pack].map { Array($0[extent.range]) }
             }
             guard let copy, isCorrect(block.id, copy) else {
-                preconditionFailure("a new pack differs from its entries: test the memory of this machine")
+                invariantFailure("a new pack differs from its entries: test the memory of this machine")
             }
             var hash = StateHash.zero
             let entries: [ArchivedBlock.Entry] = zip(copy.indexes, copy.entries).map { index, encoded in

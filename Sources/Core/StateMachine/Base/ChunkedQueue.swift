@@ -1,3 +1,5 @@
+import Bytes
+
 /// A queue that is copied in O(1): elements in chunks, of which a copy shares all.
 ///
 /// A new element goes into the last chunk, which is copied first if it is shared; no other chunk is ever written. The space of what
@@ -59,7 +61,7 @@ struct ChunkedQueue<Element: Sendable>: Sendable, SnapshotItems {
     /// - Complexity: O(1); now and then that of freeing a chunk.
     @discardableResult
     mutating func removeFirst() -> Element {
-        precondition(count > 0, "nothing is in the queue")
+        invariant(count > 0, "nothing is in the queue")
         let element = chunks[0].elements[taken]
         taken += 1
         count -= 1

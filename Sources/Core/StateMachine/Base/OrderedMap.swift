@@ -16,7 +16,7 @@ public struct OrderedMap<Value: Sendable>: Sendable {
 
         /// - Precondition: both hold at least four.
         public init(leafCapacity: Int, branchCapacity: Int) {
-            precondition(leafCapacity >= 4 && branchCapacity >= 4, "a node of less than four children cannot split")
+            invariant(leafCapacity >= 4 && branchCapacity >= 4, "a node of less than four children cannot split")
             self.leafCapacity = leafCapacity
             self.branchCapacity = branchCapacity
         }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The room that is left on a page of an answer.
 struct PageFill {
     private let limit: Int
@@ -11,7 +13,7 @@ struct PageFill {
     ///   - limit: the most items, at least 1.
     ///   - maxBytes: the most bytes; exceeded only by a page of one item.
     init(limit: Int, maxBytes: Int) {
-        precondition(limit >= 1, "a page of \(limit) items")
+        invariant(limit >= 1, "a page of \(limit) items")
         self.limit = limit
         self.maxBytes = maxBytes
     }

@@ -32,7 +32,7 @@ public struct Command: Sendable, Equatable {
         _ operation: Operation, requestID: RequestID? = nil, completedBelow: UInt64 = 0,
         idempotencyKey: IdempotencyKey? = nil
     ) {
-        precondition(
+        invariant(
             completedBelow <= requestID?.sequence ?? 0,
             "request \(requestID?.sequence ?? 0) claims that all below \(completedBelow) are complete"
         )
@@ -56,7 +56,7 @@ public struct IdempotencyKey: Sendable, Equatable {
 
     /// - Precondition: `scope` has 1 to 4096 bytes.
     public init(scope: [UInt8], fingerprint: UInt64) {
-        precondition(
+        invariant(
             (1...IdempotencyKey.maximumScopeCount).contains(scope.count), "a scope of \(scope.count) bytes is no key")
         self.scope = scope
         self.fingerprint = fingerprint

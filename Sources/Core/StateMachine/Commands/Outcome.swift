@@ -120,7 +120,7 @@ extension Outcome {
         case .preconditionFailed(let current): writer.append(kind: 3, current)
         case .superseded: writer.append(kind: 4)
         case .invalid(let reason):
-            precondition(reason.utf8.count <= Outcome.maximumReasonCount, "a reason of \(reason.utf8.count) bytes")
+            invariant(reason.utf8.count <= Outcome.maximumReasonCount, "a reason of \(reason.utf8.count) bytes")
             writer.append(kind: 5, Array(reason.utf8))
         case .transaction(let revision, let succeeded, let results):
             writer.append(kind: 6, revision, succeeded, Counted(results))

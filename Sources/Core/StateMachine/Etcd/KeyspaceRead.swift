@@ -1,3 +1,4 @@
+import Bytes
 public import Etcd
 
 /// An operation that cannot write, executed in slices. A slice consists of whole ranges and comparisons.
@@ -78,7 +79,7 @@ extension Keyspace {
     public func read(_ operation: RequestOp) -> EtcdResult {
         var read: KeyspaceRead = KeyspaceRead(operation, in: self)
         guard case .finished(let result) = read.advance(budget: nil) else {
-            preconditionFailure("a read without a budget did not finish")
+            invariantFailure("a read without a budget did not finish")
         }
         return result
     }

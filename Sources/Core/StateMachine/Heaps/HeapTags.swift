@@ -35,7 +35,7 @@ struct HeapTags: Sendable {
         var loader = OrderedMap<Indexed>.Loader()
         for key in keys {
             let isNew = loader.append(key, Indexed())
-            precondition(isNew, "a heap has a tag twice")
+            invariant(isNew, "a heap has a tag twice")
         }
         index = loader.finish()
     }

@@ -41,7 +41,7 @@ struct ChangeBlock: Sendable {
     init() { records.reserveCapacity(Self.capacity) }
 
     mutating func append(_ change: KeyChange, links: Links, totals: ChangeLog.Totals) {
-        precondition(records.count < Self.capacity, "a change is appended to a full block")
+        invariant(records.count < Self.capacity, "a change is appended to a full block")
         let oldStart = appendNumbers(of: change.before)
         let newStart = appendNumbers(of: change.after)
         records.append(
@@ -81,7 +81,7 @@ struct ChangeBlock: Sendable {
             return KeyEntry(
                 past: versioned, life: try reader.readFlag() ? KeyLife.read(from: &reader, limit: .max) : nil)
         } catch {
-            preconditionFailure("the numbers of a change are corrupt: \(error)")
+            invariantFailure("the numbers of a change are corrupt: \(error)")
         }
     }
 }

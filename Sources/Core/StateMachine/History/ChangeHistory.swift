@@ -85,7 +85,7 @@ extension ResourceChange {
     init(_ event: Event) {
         guard let resource = event.key.first.flatMap(Resource.Kind.init), let value = event.value,
             let change = value.first.flatMap(Kind.init)
-        else { preconditionFailure("change \(event.position) is of no resource") }
+        else { invariantFailure("change \(event.position) is of no resource") }
         var reader = ByteReader(value.dropFirst())
         // discarded: without a detail there is none to read
         let detail = try? ChangeDetail(reading: &reader)

@@ -74,7 +74,7 @@ struct ChangeLog: Sendable, RandomAccessCollection {
 
     @inline(__always)
     private func block(of place: Int) -> ChangeBlock {
-        precondition(place >= startIndex, "change \(place) was dropped")
+        invariant(place >= startIndex, "change \(place) was dropped")
         return runs[run(of: place)].blocks[place % Self.runLength / ChangeBlock.capacity]
     }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The last changes of one kind, in order.
 ///
 /// Bounded in number and in bytes; what is oldest goes first, a revision at a time, when an entry is applied. The newest revision
@@ -123,7 +125,7 @@ extension EventHistory {
     func page(
         after position: EventPosition, prefix: [UInt8], limit: Int, maxBytes: Int, end: UInt64
     ) -> EventPage {
-        precondition(limit >= 1, "a page of \(limit) events")
+        invariant(limit >= 1, "a page of \(limit) events")
         guard position.isComplete(from: floor) else {
             return .belowFloor(floor: floor)
         }

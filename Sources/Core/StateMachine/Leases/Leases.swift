@@ -68,7 +68,7 @@ struct Leases: Sendable {
             put(name, lease)
             noteGrant(of: name, token: key.revision, milliseconds)
         case .with(let claim):
-            guard var lease = get(claim.name) else { preconditionFailure("a key ends with a lease that has ended") }
+            guard var lease = get(claim.name) else { invariantFailure("a key ends with a lease that has ended") }
             lease.add(key)
             put(claim.name, lease)
         }
@@ -79,7 +79,7 @@ struct Leases: Sendable {
     /// - Precondition: it is held.
     /// - Complexity: O(keys of the lease).
     mutating func keepKeys(of name: [UInt8], where isThere: (LeasedKey) -> Bool) -> [LeasedKey] {
-        guard var lease = get(name) else { preconditionFailure("the keys of a lease that has ended") }
+        guard var lease = get(name) else { invariantFailure("the keys of a lease that has ended") }
         lease.keepKeys(where: isThere)
         put(name, lease)
         return lease.keys

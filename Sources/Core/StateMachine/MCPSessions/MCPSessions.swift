@@ -78,7 +78,7 @@ struct MCPSessions: Sendable {
     /// Adds a session that is not there, as a snapshot has it.
     mutating func put(_ id: MCPSessionID, _ session: MCPSession) {
         let previous = sessions.put(MCPSessions.key(id), session)
-        precondition(previous == nil, "MCP session \(id) is there twice")
+        invariant(previous == nil, "MCP session \(id) is there twice")
         uses.put(MCPSessions.useKey(id, session.lastUsed), id)
         bytes += session.byteCount
         hash += .mcpSession(id, session)

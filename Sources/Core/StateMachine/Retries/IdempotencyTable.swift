@@ -125,7 +125,7 @@ struct IdempotencyTable: Sendable {
     mutating func record(_ outcome: Outcome, for key: IdempotencyKey, at now: UInt64) {
         let new = Kept(fingerprint: key.fingerprint, time: now, outcome: outcome)
         let previous = kept.put(key.scope, new)
-        precondition(previous == nil, "a key was recorded twice")
+        invariant(previous == nil, "a key was recorded twice")
         hash += IdempotencyTable.hash(key.scope, new)
         let content = content(key.scope, outcome.extraByteCount)
         contentBytes += content
@@ -136,7 +136,7 @@ struct IdempotencyTable: Sendable {
 
     private mutating func forgetOldest() {
         let scope = expiries.removeFirst().scope
-        guard let known = kept.remove(scope) else { preconditionFailure("a key that is due is not kept") }
+        guard let known = kept.remove(scope) else { invariantFailure("a key that is due is not kept") }
         contentBytes -= content(scope, known.outcome.extraByteCount)
         hash -= IdempotencyTable.hash(scope, known)
     }
@@ -167,7 +167,7 @@ extension IdempotencyTable {
     mutating func redact(through time: UInt64) {
         var table = IdempotencyTable(limits: limits)
         expiries.forEach(from: 0) { expiry in
-            guard let known = kept.get(expiry.scope) else { preconditionFailure("a key that is to expire is not kept") }
+            guard let known = kept.get(expiry.scope) else { invariantFailure("a key that is to expire is not kept") }
             let redacts = known.time <= time && expiry.scope.first != Self.redactionMark
             let key = IdempotencyKey(
                 scope: redacts ? Self.redacted(expiry.scope) : expiry.scope, fingerprint: known.fingerprint)
@@ -203,7 +203,7 @@ extension IdempotencyTable {
 extension IdempotencyTable {
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         cursor.write(expiries, to: &writer) { expiry, writer in
-            guard let known = kept.get(expiry.scope) else { preconditionFailure("a key that is to expire is not kept") }
+            guard let known = kept.get(expiry.scope) else { invariantFailure("a key that is to expire is not kept") }
             writer.append(known.time)
             writer.append(known.fingerprint)
             writer.appendLengthPrefixed(expiry.scope)

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The outcomes of the commands that one forwarding node has sent in one run of its process.
@@ -60,9 +61,9 @@ struct RetrySession: Sendable, Equatable {
     /// - Precondition: the request has none yet, and its forwarder still waits.
     /// - Complexity: O(1) when requests are applied in order, else linear in those that overtook it.
     mutating func record(_ outcome: Outcome, of sequence: UInt64) {
-        precondition(sequence >= completedBelow, "request \(sequence) is complete: all below \(completedBelow) are")
+        invariant(sequence >= completedBelow, "request \(sequence) is complete: all below \(completedBelow) are")
         let place = lowerBound(of: sequence)
-        precondition(
+        invariant(
             place == answers.count || answers[place].sequence != sequence, "request \(sequence) has its outcome already"
         )
         let answer = Answer(sequence: sequence, outcome: outcome, hash: hash(of: outcome, sequence: sequence))

@@ -88,7 +88,7 @@ public struct RetryTable: Sendable, Equatable {
     /// Keeps the outcome of a command that ``admit(_:completedBelow:at:)`` has just called new.
     public mutating func record(_ outcome: Outcome, for request: RequestID) {
         let place = lowerBound(of: request)
-        precondition(isSession(of: request, at: place), "request \(request.sequence) was not admitted")
+        invariant(isSession(of: request, at: place), "request \(request.sequence) was not admitted")
         let bytesBefore = sessions[place].bytes
         sessions[place].record(outcome, of: request.sequence)
         bytes += sessions[place].bytes - bytesBefore

@@ -62,7 +62,7 @@ public struct LoggedSessionEntry: Sendable, Equatable {
         do {
             return try read(&reader)
         } catch {
-            preconditionFailure("stored entry \(index) of a session log is malformed: \(error)")
+            invariantFailure("stored entry \(index) of a session log is malformed: \(error)")
         }
     }
 }

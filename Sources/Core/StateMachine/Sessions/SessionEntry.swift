@@ -94,7 +94,7 @@ extension SessionSummary.Latest {
                 outputHeap = try reader.readName()
             }
         } catch {
-            preconditionFailure("an entry of a session log was kept and is none: \(error)")
+            invariantFailure("an entry of a session log was kept and is none: \(error)")
         }
     }
 }

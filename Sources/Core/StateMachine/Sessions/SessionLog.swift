@@ -123,7 +123,7 @@ struct SessionLog: Sendable {
 
     /// Adds a chunk at the end without copying it.
     mutating func append(_ chunk: Chunk) {
-        precondition(openChunk == nil && chunk.first == next, "a chunk at \(chunk.first) does not follow \(indexes)")
+        invariant(openChunk == nil && chunk.first == next, "a chunk at \(chunk.first) does not follow \(indexes)")
         chunks.append(chunk)
         entriesHash += chunk.hash
         entryBytes += chunk.byteCount

@@ -96,7 +96,7 @@ extension SessionLogs {
                 revision: header.revision, epoch: header.epoch, next: log.next, changedAt: header.changedAt,
                 isCreated: isCreated)
         }
-        guard let written else { preconditionFailure("a session log is missing after its creation") }
+        guard let written else { invariantFailure("a session log is missing after its creation") }
         return written
     }
 

@@ -142,7 +142,7 @@ extension SessionLog {
     /// - Precondition: if the stage has spans, the log has no resident entries.
     /// - Complexity: O(chunks), and O(bytes) of the stage's first chunk.
     mutating func append(stage: SessionLog, sharing shared: inout SessionChunks) {
-        precondition(stage.spans.isEmpty || chunks.isEmpty, "archived entries cannot follow resident ones")
+        invariant(stage.spans.isEmpty || chunks.isEmpty, "archived entries cannot follow resident ones")
         for span in stage.spans { append(span) }
         shared.archive.exchange((removed: [], added: stage.spans))
         for chunk in stage.chunks {

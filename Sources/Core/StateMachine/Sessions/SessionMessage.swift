@@ -13,7 +13,7 @@ public struct SessionMessage: Sendable, Equatable {
     public let isOpaque: Bool
 
     public init(id: [UInt8]? = nil, data: [UInt8], isOpaque: Bool = false) {
-        precondition(id?.isEmpty != true, "the id of a message is empty")
+        invariant(id?.isEmpty != true, "the id of a message is empty")
         self.id = id
         self.data = data[...]
         self.isOpaque = isOpaque

@@ -169,7 +169,7 @@ private struct StatePairs: Sequence, IteratorProtocol {
     }
 
     mutating func next() -> Pair? {
-        do { return try read() } catch { preconditionFailure("a stored session state is corrupt: \(error)") }
+        do { return try read() } catch { invariantFailure("a stored session state is corrupt: \(error)") }
     }
 }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A session log as readers see it. Keep it for one step only: while it exists, an append copies the last chunk.
 public struct SessionView {
     /// The approximate size of an entry's JSON beside its stored bytes.
@@ -80,7 +82,7 @@ public struct SessionView {
     public subscript(index: UInt64) -> LoggedSessionEntry {
         guard isArchived(index) else { return log.entry(at: index) }
         guard let block = log.spans(overlapping: index..<index + 1).first.flatMap({ loaded[$0.id] }) else {
-            preconditionFailure("entry \(index) of a session log is not loaded")
+            invariantFailure("entry \(index) of a session log is not loaded")
         }
         return LoggedSessionEntry(index: index, stored: block[index], in: block)
     }

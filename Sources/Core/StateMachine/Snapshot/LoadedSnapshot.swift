@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// A snapshot file, read and verified.
@@ -29,7 +30,7 @@ public struct LoadedSnapshot: Sendable {
         } catch let failure as DiskReadFailure {
             throw .disk(failure)
         } catch {
-            preconditionFailure("neither a decoder's failure nor a disk's: \(error)")
+            invariantFailure("neither a decoder's failure nor a disk's: \(error)")
         }
     }
 

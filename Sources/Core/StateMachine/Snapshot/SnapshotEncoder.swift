@@ -77,7 +77,7 @@ public struct SnapshotEncoder: Sendable {
         writer.append(0 as UInt64)
         writer.append(kind)
         encode(&writer)
-        precondition(
+        invariant(
             writer.count - SnapshotFormat.frameHeaderSize <= Int(UInt32.max), "a frame of \(writer.count) bytes")
         let length = UInt32(writer.count - SnapshotFormat.frameHeaderSize)
         writer.overwrite(length, at: 0)

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The writing of a snapshot of this node's own state, as lists of disk operations. A worker takes one list after the other, so that
@@ -60,7 +61,7 @@ public struct SnapshotWriter: Sendable {
 
     /// The snapshot on the disk, once `next` has returned `nil`.
     public var result: Result {
-        precondition(step == .done, "snapshot \(position) is not written yet")
+        invariant(step == .done, "snapshot \(position) is not written yet")
         return Result(id: id, position: position, path: path, size: encoder.size, checksum: encoder.checksum)
     }
 

@@ -122,7 +122,7 @@ public struct AccessRules: Sendable, Equatable {
 // AccessRules+Packing.swift has the form of more scopes.
 extension AccessRules: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
-        guard let stored = packed else { preconditionFailure("the names of \(scopeCount) scopes cannot be stored") }
+        guard let stored = packed else { invariantFailure("the names of \(scopeCount) scopes cannot be stored") }
         writer.append(flag: isAdministrator)
         writer.append(flag: readsMetrics)
         writer.append(scopes: stored.read)

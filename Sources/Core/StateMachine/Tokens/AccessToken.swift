@@ -22,7 +22,7 @@ public struct AccessToken: Sendable, Equatable {
 
         /// - Precondition: `digest` has 32 bytes.
         public init(id: UInt64, digest: [UInt8], expiresAt: UInt64? = nil) {
-            precondition(digest.count == Secret.digestCount, "a digest of \(digest.count) bytes is no SHA-256")
+            invariant(digest.count == Secret.digestCount, "a digest of \(digest.count) bytes is no SHA-256")
             self.id = id
             self.digest = digest
             self.expiresAt = expiresAt

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 public import Replay
 
@@ -44,7 +45,7 @@ public struct Inventory: Sendable {
         histories = members.map { History($0, backups: $1.sorted(), log: listing) }.sorted {
             $0.id.number < $1.id.number
         }
-        precondition(listing.shipped.segments.last?.cluster ?? cluster == cluster, "the log is not of \(cluster)")
+        invariant(listing.shipped.segments.last?.cluster ?? cluster == cluster, "the log is not of \(cluster)")
     }
 
     public var log: ShippedLog { listing.shipped }
@@ -81,7 +82,7 @@ public struct Inventory: Sendable {
         var periods: [(start: RestorePoint, end: RestorePoint)] = []
         for backup in backups where selection.includes(backup.id) {
             guard let end = end(after: backup), !periods.contains(where: { $0.end == end }) else { continue }
-            precondition(backup.id.revision < end.revision, "the log after \(backup.id) ends at \(end)")
+            invariant(backup.id.revision < end.revision, "the log after \(backup.id) ends at \(end)")
             periods.append((RestorePoint(revision: backup.id.revision, time: backup.id.time), end))
         }
         return periods

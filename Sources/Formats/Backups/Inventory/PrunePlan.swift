@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import Replay
 
@@ -29,7 +30,7 @@ struct PrunePlan {
         var logs: [ClusterID: ExpiredLog] = [:]
         for (inventory, histories) in zip(inventories, foreign) {
             let newest: BackupID? = inventory.backups.last { $0.status == .complete }?.id
-            precondition(newest.map(expired.contains) != true, "the newest backup of \(inventory.cluster) has expired")
+            invariant(newest.map(expired.contains) != true, "the newest backup of \(inventory.cluster) has expired")
             logs[inventory.cluster] = inventory.expiredLog(without: expired, protecting: histories)
         }
         self.expired = expired
@@ -54,7 +55,7 @@ struct PrunePlan {
             let reason: String = history == nil ? "does not exist" : "has the only complete backups of its cluster"
             throw BackupFailure("history \(number) in \(location) \(reason): see raftctl verify")
         }
-        precondition(Set(expired.map(\.cluster)).count <= 1, "backups of several clusters would be removed")
+        invariant(Set(expired.map(\.cluster)).count <= 1, "backups of several clusters would be removed")
         self.expired = expired
         protected = []
         isLogExpired = { cluster, chain, _ in
@@ -89,7 +90,7 @@ extension Inventory {
             guard let base = history.backups.first(where: { !removed.contains($0.id) }),
                 let next = log.path(from: base.id.revision + 1, in: history.id.log).first
             else { continue }
-            precondition(!expired.contains(next.chain, next.end.revision), "\(base.id) is kept, and needs \(next)")
+            invariant(!expired.contains(next.chain, next.end.revision), "\(base.id) is kept, and needs \(next)")
         }
         return expired
     }

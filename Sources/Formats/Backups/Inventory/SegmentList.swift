@@ -32,7 +32,7 @@ struct SegmentList: Sendable {
 
     /// A full list becomes the next one.
     mutating func append(_ segment: SegmentName, _ response: LogResponse) {
-        precondition(segment.chain == chain, "\(segment) does not belong in \(name)")
+        invariant(segment.chain == chain, "\(segment) does not belong in \(name)")
         if segments.count == Self.capacity {
             let next = Name(cluster: name.cluster, chain: chain, first: segment.indexes.lowerBound)
             self = SegmentList(name: next, chainStart: chainStart)

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 public import Replay
 public import StateMachine
@@ -31,7 +32,7 @@ extension LogReader {
             throw task.ambiguity(of: result, at: later.indexes.lowerBound)
         }
         if case .revision(let revision) = goal {
-            precondition(result.lastApplied == revision, "a replay to \(goal) has ended at \(result.lastApplied)")
+            invariant(result.lastApplied == revision, "a replay to \(goal) has ended at \(result.lastApplied)")
         }
         return (result, replay.verified.revision >= result.lastApplied)
     }

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 public import Replay
 public import StateMachine
@@ -56,7 +57,7 @@ public final class LogReader {
         after backup: StoredBackup, _ state: StateMachine, in repository: Repository, _ inventory: Inventory,
         then live: (any LiveLog)?
     ) {
-        precondition(backup.id.cluster == inventory.cluster, "\(backup.id) is not of \(inventory.cluster)")
+        invariant(backup.id.cluster == inventory.cluster, "\(backup.id) is not of \(inventory.cluster)")
         self.init(of: inventory.cluster, after: RestorePoint(state), live: live)
         self.repository = repository
         listing = inventory.listing
@@ -165,7 +166,7 @@ public final class LogReader {
         _ page: LogPage, chunks added: [(chunk: Chunk, place: Segment.Place?)],
         _ body: (LogPage, LogIndex) throws -> Bool
     ) throws -> Bool {
-        precondition(page.first <= next, "the page at \(page.first) skips revision \(next)")
+        invariant(page.first <= next, "the page at \(page.first) skips revision \(next)")
         let before = RestorePoint(revision: next - 1, time: time)
         for (chunk, place) in added where chunks[chunk]?.place == nil {
             chunks[chunk] = (place, chunks[chunk]?.before ?? before)

@@ -110,7 +110,7 @@ struct PeerList {
     }
 
     private func refusal(_ reason: String) -> StartFailure {
-        guard let setting else { preconditionFailure("an empty list that is refused: \(reason)") }
+        guard let setting else { invariantFailure("an empty list that is refused: \(reason)") }
         return setting.refusal(reason)
     }
 }

@@ -2,9 +2,9 @@ import Bytes
 import Etcd
 import HTTP
 import Logging
+import Members
 import Raft
 import Reactor
-import Replica
 import StateMachine
 
 extension Options {

@@ -1,4 +1,7 @@
+import Chunks
 import HTTP
+import Links
+import Members
 public import Raft
 public import Reactor
 public import Replica

@@ -1,8 +1,8 @@
 public import HTTP
 public import Logging
+import Members
 public import Raft
 public import Reactor
-import Replica
 import Storage
 
 /// The validated configuration of a node. Times are in milliseconds, sizes in bytes.

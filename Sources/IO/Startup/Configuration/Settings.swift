@@ -179,7 +179,7 @@ extension Settings {
             text.lowercased() == "localhost"
             ? "127.0.0.1" : text.hasPrefix("[") && text.hasSuffix("]") ? String(text.dropFirst().dropLast()) : text
         guard let address = SocketAddress(ip: ip, port: port) else {
-            guard let setting = self[flag] else { preconditionFailure("the default \(fallback) is no IP address") }
+            guard let setting = self[flag] else { invariantFailure("the default \(fallback) is no IP address") }
             throw setting.refusal("is not an IP address: give one of this machine, 0.0.0.0 for all, or localhost")
         }
         return address

@@ -1,7 +1,7 @@
 import HTTP
+public import Members
 import Raft
 import Reactor
-public import Replica
 import Storage
 
 extension DataDirectory {

@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 
 /// A request without a complete response, and the callbacks for the response.
@@ -55,7 +56,7 @@ final class HTTPExchange {
         case (.end, .parts(let receiver)):
             isSettled = true
             receiver.onEnd(.success(()))
-        default: preconditionFailure("an answer of another kind than was asked for")
+        default: invariantFailure("an answer of another kind than was asked for")
         }
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 public import HTTP
 public import Reactor
@@ -108,7 +109,7 @@ public final class HTTPServer {
     public func drain(
         withinMilliseconds milliseconds: UInt64, idleMilliseconds: UInt64 = 0, completion: @escaping () -> Void
     ) {
-        precondition(!isStopping, "the server is already stopping")
+        invariant(!isStopping, "the server is already stopping")
         isStopping = true
         whenDrained = completion
         listener?.refuseNewConnections()

@@ -4,7 +4,6 @@ import Etcd
 import EtcdAPI
 import HTTP
 import HTTP2
-import Replica
 import Transport
 
 /// A call of etcd's API on a stream of HTTP/2. The stream's context is the call.

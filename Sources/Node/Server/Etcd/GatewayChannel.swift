@@ -2,7 +2,6 @@ import API
 import Etcd
 import EtcdAPI
 import HTTP
-import Replica
 import Transport
 
 /// A call of etcd's API as one request of HTTP, in JSON.

@@ -91,7 +91,7 @@ final class RepositoryDestination: BackupDestination {
         } fetch: { chunks, body in
             try source.client.download(chunks, body)
         }
-        guard let outline = received else { preconditionFailure("a backup has no snapshot") }
+        guard let outline = received else { invariantFailure("a backup has no snapshot") }
         written = manifest.id
         var fields: JSONObject = manifest.id.fields
         fields["repository"] = .string(repository.location)

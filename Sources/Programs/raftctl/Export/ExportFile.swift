@@ -55,7 +55,7 @@ final class ExportFile: ExportOutput {
     }
 
     func load(_ range: Range<UInt64>) throws -> [UInt8] {
-        guard let path = shared?.file.path else { preconditionFailure("a range is loaded before it was stored") }
+        guard let path = shared?.file.path else { invariantFailure("a range is loaded before it was stored") }
         let file = try OpenFile(path, fullPath: path, flags: O_RDONLY)
         let bytes = try FileReader.bytes(of: file, offset: range.lowerBound, count: range.count, path: path)
         guard bytes.count == range.count else {

@@ -137,7 +137,7 @@ final class ReplaySource {
     }
 
     private func load(_ backup: StoredBackup, until end: ReplayGoal) throws -> Start {
-        guard let (repository, inventory) = stored else { preconditionFailure("a stored backup has no repository") }
+        guard let (repository, inventory) = stored else { invariantFailure("a stored backup has no repository") }
         try memory.check(stateBytes: max(inventory.stateBytes(from: backup, to: end), live?.head.stateBytes ?? 0))
         let state: StateMachine = try repository.state(of: backup.id, backup.manifest)
         let reader = LogReader(after: backup, state, in: repository, inventory, then: live?.client)

@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 
 /// Time that goes on while the machine sleeps, as the lease does: nanoseconds since its start. All its processes have the same.
@@ -5,7 +6,7 @@ enum Moment {
     static var now: UInt64 {
         var time = timespec()
         let status = clock_gettime(CLOCK_BOOTTIME, &time)
-        precondition(status == 0, "there is no clock")
+        invariant(status == 0, "there is no clock")
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 public import Diagnostics
 public import Raft
 public import ReplicaTypes
@@ -77,7 +78,7 @@ extension ReplicaClient {
             switch answer {
             case .blocks(let loaded): completion(.success(loaded))
             case .failed(let failure): completion(.failure(failure))
-            default: preconditionFailure("a read of blocks was answered with \(answer)")
+            default: invariantFailure("a read of blocks was answered with \(answer)")
             }
         }
     }
@@ -89,7 +90,7 @@ extension ReplicaClient {
             switch answer {
             case .revision(let index): completion(.success(index))
             case .failed(let failure): completion(.failure(failure))
-            default: preconditionFailure("a read barrier was answered with \(answer)")
+            default: invariantFailure("a read barrier was answered with \(answer)")
             }
         }
     }

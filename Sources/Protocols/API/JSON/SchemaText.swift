@@ -28,7 +28,7 @@ enum SchemaText {
         do {
             return try JSONParser.parse(Array(text.utf8))
         } catch {
-            preconditionFailure("a part of /openapi.json is not JSON (\(error)): \(text)")
+            invariantFailure("a part of /openapi.json is not JSON (\(error)): \(text)")
         }
     }
 

@@ -7,7 +7,7 @@ enum ErrorCodes {
     static var schema: JSONValue {
         let codes: [JSONObject.Member] = table.split(separator: "\n").map { row in
             let cells: [Substring] = row.split(separator: " | ")
-            precondition(cells.count == 4, "an error code needs four cells: \(row)")
+            invariant(cells.count == 4, "an error code needs four cells: \(row)")
             let statuses: [JSONValue] = cells[1].split(separator: " ").compactMap { Int64($0).map(JSONValue.integer) }
             let details: JSONValue = [
                 "statuses": .array(statuses), "meaning": .string(String(cells[2])), "remedy": .string(String(cells[3])),

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The client side of one HTTP/1.1 connection, without I/O. It encodes requests, parses responses, and matches them in order.
 public struct ClientConnection {
     /// A response, or a part of one: to the first request that has no complete response yet.
@@ -44,7 +46,7 @@ public struct ClientConnection {
     ///   - takesParts: true to get the response in parts, of any length; false to get it whole.
     ///   - withBody: false if the caller sends the body itself, right after ``takeOutput()``.
     public mutating func send(_ request: HTTPClientRequest, takesParts: Bool = false, withBody: Bool = true) {
-        precondition(isOpen, "the connection has ended")
+        invariant(isOpen, "the connection has ended")
         RequestEncoder.append(request, headers, authority: authority, withBody: withBody, to: &output)
         pending.append(Pending(isHead: request.method == .head, takesParts: takesParts))
     }

@@ -11,7 +11,7 @@ extension ServerConnection {
     /// - Returns: false if the request was answered before or its connection has ended; then nothing happens.
     @discardableResult
     public mutating func startStream(_ id: RequestID, _ head: HTTPResponse, length: Int? = nil, now: UInt64) -> Bool {
-        precondition(head.status.allowsBody && head.body.isEmpty, "a stream of status \(head.status.code)")
+        invariant(head.status.allowsBody && head.body.isEmpty, "a stream of status \(head.status.code)")
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
         let isHead = slots[index].isHead
         slots[index].mayStream = true

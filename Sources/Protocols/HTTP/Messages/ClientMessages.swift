@@ -1,3 +1,5 @@
+import Bytes
+
 /// A request to send. The encoder adds `Host`, `Content-Length` and `Connection`.
 public struct HTTPClientRequest: Sendable {
     /// The way in which the body is sent.
@@ -17,7 +19,7 @@ public struct HTTPClientRequest: Sendable {
     public var body: [UInt8]
 
     public init(_ method: HTTPMethod, _ target: String, headers: [HTTPHeader] = [], body: [UInt8] = []) {
-        precondition(method != .other && method != .connect, "a client sends methods that it knows")
+        invariant(method != .other && method != .connect, "a client sends methods that it knows")
         assert(
             target.utf8.first == UInt8(ascii: "/") && target.allBytes(satisfy: ASCII.isVisible),
             "\(target) is not a target in origin form"

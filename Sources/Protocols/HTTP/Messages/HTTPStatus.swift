@@ -1,10 +1,12 @@
+import Bytes
+
 /// A status code with its reason phrase (RFC 9110, section 15).
 public struct HTTPStatus: Sendable, Hashable {
     /// 100 to 599.
     public let code: UInt16
 
     public init(_ code: UInt16) {
-        precondition((100...599).contains(code), "\(code) is no HTTP status")
+        invariant((100...599).contains(code), "\(code) is no HTTP status")
         self.code = code
     }
 

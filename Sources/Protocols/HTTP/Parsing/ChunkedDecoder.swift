@@ -77,7 +77,7 @@ struct ChunkedDecoder {
             guard byte == ASCII.lineFeed else { throw .badRequest("a chunk must end in CR LF") }
             state = .size
             digits = 0
-        case .data, .trailers: preconditionFailure("taken in bulk")
+        case .data, .trailers: invariantFailure("taken in bulk")
         }
     }
 

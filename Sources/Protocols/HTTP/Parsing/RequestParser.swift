@@ -1,3 +1,5 @@
+import Bytes
+
 /// A strict, incremental parser of HTTP/1 requests for a server (RFC 9112).
 ///
 /// Its result does not depend on how the input is split. After an error it must not be used again, since the start of the next message is
@@ -77,7 +79,7 @@ public struct RequestParser {
             state = .fixedBody(remaining: remaining - count)
             return try finishBody(isComplete: count == remaining)
         case .chunkedBody:
-            guard var request = partial else { preconditionFailure("a body without a head") }
+            guard var request = partial else { invariantFailure("a body without a head") }
             partial = nil
             let isComplete: Bool
             do throws(HTTPParseError) {
@@ -184,7 +186,7 @@ public struct RequestParser {
     }
 
     private mutating func finish() -> HTTPRequest {
-        guard let request = partial.take() else { preconditionFailure("a body without a head") }
+        guard let request = partial.take() else { invariantFailure("a body without a head") }
         state = .head
         return request
     }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// An incremental parser of HTTP/1 responses for a client (RFC 9112).
 ///
 /// Interim responses (1xx) are skipped. After an error it must not be used again.
@@ -55,7 +57,7 @@ public struct ResponseParser {
                 state = .fixedBody(remaining: remaining - count)
                 return count == remaining ? finish() : nil
             case .chunkedBody:
-                guard var response = partial else { preconditionFailure("a body without a head") }
+                guard var response = partial else { invariantFailure("a body without a head") }
                 partial = nil
                 let isComplete = try chunks.decode(input, from: &offset, into: &response.body)
                 partial = response
@@ -110,7 +112,7 @@ public struct ResponseParser {
     }
 
     private mutating func finish() -> HTTPClientResponse {
-        guard let response = partial else { preconditionFailure("a body without a head") }
+        guard let response = partial else { invariantFailure("a body without a head") }
         partial = nil
         state = .head
         return response

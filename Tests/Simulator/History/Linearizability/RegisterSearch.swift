@@ -1,3 +1,5 @@
+import Bytes
+
 /// Looks for an order of one key's operations: Wing and Gong, "Testing and verifying concurrent objects" (1993), with the memory of
 /// configurations of Lowe, "Testing for linearizability" (2017): what was found to lead nowhere is not tried again.
 ///
@@ -75,7 +77,7 @@ struct RegisterSearch {
             if stack[top].configuration.base == known.count { return nil }
             if !advance(top) { stack.removeLast() }
         }
-        guard let longest else { preconditionFailure("a search that began nowhere") }
+        guard let longest else { invariantFailure("a search that began nowhere") }
         return DeadEnd(
             ordered: longest.configuration.count, register: longest.configuration.register,
             lines: longest.candidates.map { known[$0].line })

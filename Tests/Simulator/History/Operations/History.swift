@@ -1,3 +1,5 @@
+import Bytes
+
 /// The requests and answers of clients, with the times of both: all that the checkers judge by. The store is empty at the beginning.
 public struct History: Sendable {
     public var symbols = SymbolTable()
@@ -8,7 +10,7 @@ public struct History: Sendable {
     /// Adds an operation, in any order. A `line` of 0 is replaced by the place in the history, counted from 1.
     /// - Precondition: it ends no sooner than it begins, and its result is one of its request.
     public mutating func append(_ operation: HistoryOperation) {
-        precondition(operation.isWellFormed, "line \(operation.line): the result is not one of the request")
+        invariant(operation.isWellFormed, "line \(operation.line): the result is not one of the request")
         operations.append(operation)
         if operation.line == 0 { operations[operations.count - 1].line = operations.count }
     }
@@ -17,7 +19,7 @@ public struct History: Sendable {
     public mutating func complete(_ place: Int, at end: UInt64, _ result: HistoryResult) {
         operations[place].end = end
         operations[place].result = result
-        precondition(
+        invariant(
             operations[place].isWellFormed, "line \(operations[place].line): the result is not one of the request")
     }
 }

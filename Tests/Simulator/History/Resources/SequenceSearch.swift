@@ -1,3 +1,5 @@
+import Bytes
+
 /// Looks for an order of the operations on one thing that explains all answers, as ``RegisterSearch`` does for keys, with two differences.
 /// Writes whose revision was told come in the order of their revisions, so that little is left to be tried. And steps of unknown outcome
 /// may be of any kind: each comes only right before one that would not have gone the same way without it.
@@ -68,7 +70,7 @@ struct SequenceSearch<Model: SequentialModel> {
             if configuration.count >= longest?.count ?? 0 { longest = configuration }
             expand(configuration)
         }
-        guard let longest else { preconditionFailure("a search that began nowhere") }
+        guard let longest else { invariantFailure("a search that began nowhere") }
         return DeadEnd(ordered: longest.count, state: longest.state, lines: lines(next: longest))
     }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The check that each session log behaved like one log that does one thing at a time, each between its request and its answer, in the
 /// order of the revisions. Logs that forks join are judged together, all others by themselves.
 struct SessionChecker {
@@ -156,7 +158,7 @@ struct SessionSteps {
         case (.entries(let startAfter, let limit, _), .entries(let entries, let hasMore)):
             return .entries(log: log, startAfter: startAfter, limit: limit, entries, hasMore: hasMore)
         case (.latest, .latest(let logged)): return .latest(log: log, logged)
-        default: preconditionFailure("\(result) is no answer to \(request)")
+        default: invariantFailure("\(result) is no answer to \(request)")
         }
     }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A few session logs that forks join. What a log holds is a place in a tree of entries, so that states are small and forks cost nothing.
 struct SessionModel: SequentialModel {
     struct Log: Hashable {
@@ -61,7 +63,7 @@ struct SessionModel: SequentialModel {
             case .append(let log, _, _, _), .trim(let log, _, _), .delete(let log, _): log
             case .fork(let log, _, _): log
             case .headMismatch, .indexMismatch, .targetExists, .sourceEmpty, .entryMissing, .entries, .latest:
-                preconditionFailure("\(step) changes nothing")
+                invariantFailure("\(step) changes nothing")
             }
         if forked.contains(changed) { return true }
         guard goal.logs.contains(changed) else { return false }

@@ -71,7 +71,7 @@ struct StoreModel {
                 result: .delete(revision: revision, deleted: found != nil),
                 changes: found == nil ? [] : [(key: key, value: nil)])
         case .transaction(let transaction): return execute(transaction, revision: revision)
-        case .get, .list, .watch, .session, .heap: preconditionFailure("\(request) is no write of keys")
+        case .get, .list, .watch, .session, .heap: invariantFailure("\(request) is no write of keys")
         }
     }
 

@@ -1,4 +1,4 @@
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The rare events of a cluster under faults: a run without one of them shows nothing about it.

@@ -1,5 +1,4 @@
 import Raft
-import Replica
 
 /// The durable state that a node has told others of, or counts on itself: it must be on its disk after a crash (thesis figure 3.1: "updated
 /// on stable storage before responding to RPCs").

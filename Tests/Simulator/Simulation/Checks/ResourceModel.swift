@@ -1,3 +1,4 @@
+import Bytes
 import StateMachine
 
 /// The session logs and the heaps' tags that the applied commands lead to, computed by the simplest means.
@@ -46,7 +47,7 @@ struct ResourceModel {
             }
             logs[session] = log
         case .delete: logs[session] = nil
-        case .write, .deleteIf, .stage, .discardStage: preconditionFailure("\(command) belongs to ConversationModel")
+        case .write, .deleteIf, .stage, .discardStage: invariantFailure("\(command) belongs to ConversationModel")
         }
     }
 

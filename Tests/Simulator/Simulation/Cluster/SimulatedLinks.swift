@@ -1,6 +1,7 @@
 import Bytes
+public import Links
 public import Raft
-public import Replica
+import Replica
 
 /// The quality of a link, in each direction.
 public struct LinkSettings: Sendable {

@@ -1,4 +1,7 @@
 import Bytes
+import Chunks
+import Compaction
+public import Members
 public import Raft
 public import Replica
 import StateMachine

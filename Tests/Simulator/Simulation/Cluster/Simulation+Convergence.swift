@@ -1,5 +1,6 @@
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 // Liveness: the progress that a cluster must make once nothing fails any more.

@@ -1,5 +1,6 @@
 import API
 import Bytes
+import Diagnostics
 import Raft
 import Replica
 

@@ -1,4 +1,5 @@
 import Bytes
+import Chunks
 import Raft
 import Replica
 import StateMachine

@@ -1,5 +1,7 @@
+import Chunks
 public import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 // Contents are not in the log, so five sentences stand for "the log has it". They are checked against the durable bytes of the disks.

@@ -1,4 +1,5 @@
 import Bytes
+import Members
 public import Raft
 import Replica
 

@@ -1,4 +1,6 @@
 import Bytes
+import Links
+import Members
 import Raft
 import Replica
 
@@ -157,7 +159,7 @@ extension Simulation {
 
     /// Replaces the disk of a machine by an empty one.
     public func wipe(_ place: Int) {
-        precondition(!nodes[place].isRunning, "a running node is not wiped")
+        invariant(!nodes[place].isRunning, "a running node is not wiped")
         forgetInstance(of: nodes[place])
         nodes[place].disk = SimulatedDisk()
         nodes[place].formerDisks = []

@@ -1,3 +1,4 @@
+import Chunks
 import Raft
 import Replica
 

@@ -1,6 +1,7 @@
 import Bytes
 public import Raft
 public import Replica
+public import ReplicaTypes
 import StateMachine
 
 /// A cluster of real replicas in one thread, under a virtual clock, network and disks: all that happens follows from the settings
@@ -126,7 +127,7 @@ public final class Simulation {
 
     private func step() {
         guard let (time, event) = queue.removeFirst() else { return }
-        precondition(time >= now, "time runs backwards")
+        invariant(time >= now, "time runs backwards")
         now = time
         trace(time.nanoseconds)
         switch event {

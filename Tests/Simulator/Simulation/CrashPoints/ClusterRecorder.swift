@@ -1,5 +1,7 @@
+import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Watches a node of a simulated cluster: what it has its disk do, and what it has told others by then.
@@ -141,7 +143,7 @@ final class ClusterRecorder {
             chain.entries.append(entry)
             position = LogPosition(index: position.index - 1, term: previous)
         }
-        precondition(position.index == 0, "entry \(position) stood in no log")
+        invariant(position.index == 0, "entry \(position) stood in no log")
         chain.entries.reverse()
         chain.committed = commitIndex
         return chain

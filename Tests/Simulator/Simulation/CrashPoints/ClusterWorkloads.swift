@@ -1,5 +1,8 @@
+import Chunks
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Whole nodes at work: what the shipped `Replica` has its disk do, in a simulated cluster.

@@ -133,7 +133,7 @@ struct ScriptedNode {
         onDisk = onDisk ?? chain
         chain.entries.removeLast(count)
         chain.acknowledged = min(chain.acknowledged, LogIndex(chain.entries.count))
-        precondition(chain.committed <= chain.acknowledged, "what is committed is not truncated")
+        invariant(chain.committed <= chain.acknowledged, "what is committed is not truncated")
         log.truncate(after: chain.last)
         return [.mayFind(chains)]
     }
@@ -156,7 +156,7 @@ struct ScriptedNode {
         for entry in chain.entries.prefix(end) { state.apply(entry) }
         var writer = SnapshotWriter(id: 1, state)
         let (old, new) = (snapshot, writer.position)
-        precondition(new.index > old.index, "a snapshot is newer than the one before")
+        invariant(new.index > old.index, "a snapshot is newer than the one before")
         snapshot = new
         var steps: [DiskTrace.Step] = [.mayFind { $0.snapshots = [old, new] }]
         while let operations = writer.next() { steps += self.operations(operations) }

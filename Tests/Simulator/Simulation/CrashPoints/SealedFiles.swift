@@ -1,5 +1,4 @@
 import Raft
-import Replica
 
 /// A disk on which everything is durable and the log is sealed: no byte of it may change unnoticed, but for those that decide nothing.
 struct SealedFiles {

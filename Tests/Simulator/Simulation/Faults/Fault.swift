@@ -1,4 +1,4 @@
-public import Replica
+public import Links
 
 /// Something that goes wrong, with all that is left to chance decided. Places count from 0, times are in microseconds unless said.
 public enum Fault: Sendable, Equatable {

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import Replica
 
@@ -15,7 +16,7 @@ extension FaultInjector {
         case .clockSkew(_, let milliseconds), .clockJump(_, let milliseconds):
             node.clock.offsetMilliseconds += milliseconds
         case .clockRate(_, let rate): setClock(of: node, to: rate)
-        default: preconditionFailure("\(fault) impairs no machine")
+        default: invariantFailure("\(fault) impairs no machine")
         }
         return true
     }
@@ -31,7 +32,7 @@ extension FaultInjector {
             start(place)
         case .clockSkew(_, let milliseconds): node.clock.offsetMilliseconds -= milliseconds
         case .clockRate: setClock(of: node, to: SimulatedClock.exactRate)
-        default: preconditionFailure("\(fault) impairs no machine")
+        default: invariantFailure("\(fault) impairs no machine")
         }
     }
 
@@ -56,7 +57,7 @@ extension FaultInjector {
         case .interruptedStart: simulation.crash(place)
         case .kill: simulation.kill(place)
         case .stop: simulation.stop(place)
-        default: preconditionFailure("\(fault) interrupts no process")
+        default: invariantFailure("\(fault) interrupts no process")
         }
         return true
     }

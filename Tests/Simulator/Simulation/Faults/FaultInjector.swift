@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import Replica
 
@@ -85,7 +86,7 @@ final class FaultInjector {
         case .leave(_, let asked): return operators.leave(place, asking: asked)
         case .transfer(_, let asked): return operators.transfer(to: place, asking: asked)
         case .restatement(_, let asked): return operators.restate(place, asking: asked)
-        case .forgetfulDisk, .deathInChange: preconditionFailure("\(fault) waits for its moment")
+        case .forgetfulDisk, .deathInChange: invariantFailure("\(fault) waits for its moment")
         }
     }
 
@@ -155,7 +156,7 @@ extension FaultInjector {
         case .split(let group):
             let others = all.filter { !group.contains($0) }
             return group.flatMap { one in others.flatMap { [(one, $0), ($0, one)] } }
-        default: preconditionFailure("\(fault) cuts no links")
+        default: invariantFailure("\(fault) cuts no links")
         }
     }
 

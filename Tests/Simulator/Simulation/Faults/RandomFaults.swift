@@ -1,6 +1,6 @@
 import Bytes
+import Links
 import Raft
-import Replica
 
 /// Decides what a fault is like.
 struct RandomFaults {

@@ -6,7 +6,7 @@ import StateMachine
 extension Simulation {
     /// Cuts the power of a machine on which no process runs.
     func losePower(_ node: SimulatedNode) {
-        precondition(!node.isRunning, "a running node crashes")
+        invariant(!node.isRunning, "a running node crashes")
         powerLosses += 1
         node.losePower(tearing: settings.tearsWrites, using: &random)
     }

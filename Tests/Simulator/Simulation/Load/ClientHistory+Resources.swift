@@ -1,3 +1,4 @@
+import Bytes
 import History
 import StateMachine
 
@@ -19,7 +20,7 @@ extension HistorySessionRequest {
         case .copy(let target): action = .fork(to: symbols.intern(target))
         case .trim(let index): action = .trim(before: index)
         case .delete: action = .delete
-        case .write, .deleteIf, .stage, .discardStage: preconditionFailure("only ConversationLoad sends \(command)")
+        case .write, .deleteIf, .stage, .discardStage: invariantFailure("only ConversationLoad sends \(command)")
         }
         self.init(symbols.intern(command.session), action)
     }
@@ -31,7 +32,7 @@ extension HistorySessionRequest {
             self.init(symbols.intern(session), .entries(startAfter: startAfter, limit: limit, isStale: isStale))
         case .latest(let session): self.init(symbols.intern(session), .latest(isStale: isStale))
         case .entries, .search, .matches, .names, .summaries, .recent, .tail, .summary, .summarized:
-            preconditionFailure("the load does not ask for \(query)")
+            invariantFailure("the load does not ask for \(query)")
         }
     }
 }
@@ -51,7 +52,7 @@ extension HistorySessionResult {
         case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated, .logClosed, .logHasWriter,
             .logTooLarge,
             .staged, .stageMismatch:
-            preconditionFailure("only ConversationLoad leads to \(outcome)")
+            invariantFailure("only ConversationLoad leads to \(outcome)")
         }
     }
 

@@ -1,5 +1,6 @@
+import Bytes
 import History
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // Requests and answers of clients, translated for a history.
@@ -8,7 +9,7 @@ extension HistoryRequest {
     /// - Precondition: it is one of those that the load makes.
     init(_ body: ClientRequest.Body, _ symbols: inout SymbolTable) {
         switch body {
-        case .contents: preconditionFailure("contents have a load of their own")
+        case .contents: invariantFailure("contents have a load of their own")
         case .write(.put(let key, let value, let condition), _):
             self = .put(key: symbols.intern(key), value: symbols.intern(value), HistoryCondition(condition))
         case .write(.delete(let key, let condition), _):
@@ -28,7 +29,7 @@ extension HistoryRequest {
             self = .session(HistorySessionRequest(query, isStale: consistency == .stale, &symbols))
         case .read(.heap(.tags(let heap)), let consistency):
             self = .heap(HistoryHeapRequest(symbols.intern(heap), .tags(isStale: consistency == .stale)))
-        case .write, .read: preconditionFailure("the load does not ask for \(body)")
+        case .write, .read: invariantFailure("the load does not ask for \(body)")
         }
     }
 }
@@ -40,7 +41,7 @@ extension HistoryCondition {
         case .absent: self = .absent
         case .exists: self = .exists
         case .matchesAny(let revisions):
-            precondition(revisions.count == 1, "the load compares with one revision")
+            invariant(revisions.count == 1, "the load compares with one revision")
             self = .revision(revisions[0])
         }
     }

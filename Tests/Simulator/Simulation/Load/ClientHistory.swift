@@ -1,6 +1,6 @@
 public import History
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 import struct StateMachine.Event
 

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 import struct StateMachine.Event
 

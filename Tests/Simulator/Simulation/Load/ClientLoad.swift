@@ -1,6 +1,9 @@
 import Bytes
+import Chunks
+import Links
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Clients that each make one request at a time, at any node, and the history of their requests and answers.

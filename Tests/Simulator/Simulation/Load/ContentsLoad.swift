@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Agents that upload, copy, read and delete the same few heaps, some of them slowly, out of few chunks: so chunks are shared, stand twice in a heap,

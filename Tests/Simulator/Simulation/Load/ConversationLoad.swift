@@ -1,6 +1,8 @@
 import Bytes
+import Chunks
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Clients that write a few conversations, and retry under their idempotency keys.

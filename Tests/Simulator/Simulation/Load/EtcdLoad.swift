@@ -1,6 +1,7 @@
 import Bytes
 import Etcd
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Clients of etcd's API on a few keys: ranges of the present and the past, puts, deletes, nested transactions, and leases that end.

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Clients that write a key with a TTL, and then read or renew it until it is gone.

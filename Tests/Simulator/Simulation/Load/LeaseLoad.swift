@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Agents that want the same leases. Each holds one for a while and renews it in time, falls silent, and writes under it once more when it is back.

@@ -5,6 +5,7 @@ import EtcdAPI
 import HTTP
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Clients that contend for one lock through `Lock` and `Campaign`. They cancel calls, retry them at other nodes while

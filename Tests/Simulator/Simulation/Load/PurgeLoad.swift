@@ -1,6 +1,8 @@
 import Bytes
+import Diagnostics
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Stores unique markers in each kind of data, deletes them, and requests purges.

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// A producer and workers on one queue. Workers renew their leases, finish or fail their jobs, and sometimes fall

@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Random requests of clients. Each value is written by one request alone.

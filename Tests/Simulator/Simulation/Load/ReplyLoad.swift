@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Writers that stream replies as the clients do. They stall, lose their leases, take over, and are stopped.

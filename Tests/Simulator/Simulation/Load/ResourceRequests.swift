@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Random requests about session logs and heaps. Each entry is appended by one request alone. A few logs and heaps are in use at a time and

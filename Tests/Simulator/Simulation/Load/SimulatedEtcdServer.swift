@@ -1,8 +1,10 @@
 import API
 import Bytes
+import Diagnostics
 import EtcdAPI
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The shipped ``EtcdServer`` in front of one simulated process. Nothing of it runs once that process has ended.
@@ -47,7 +49,7 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
     // MARK: ReplicaClient
 
     private var replica: Replica {
-        guard let replica = node.replica, isRunning else { preconditionFailure("a process runs after its end") }
+        guard let replica = node.replica, isRunning else { invariantFailure("a process runs after its end") }
         return replica
     }
 
@@ -62,7 +64,7 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
     }
 
     func submit(_: AdminRequest, ageMilliseconds _: UInt64, then _: @escaping (AdminResponse) -> Void) -> () -> Void {
-        preconditionFailure("simulated operators do not use etcd's API")
+        invariantFailure("simulated operators do not use etcd's API")
     }
 
     func audit(_ event: AuditEvent) { simulation.report("\(node.nodeID): audit: \(event)") }
@@ -101,6 +103,6 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
     func random(in range: ClosedRange<Int64>) -> Int64 { .random(in: range, using: &simulation.random) }
 
     func makeSHA256() -> (add: ([UInt8]) -> Void, finish: () -> [UInt8]) {
-        preconditionFailure("simulated clients take no snapshots")
+        invariantFailure("simulated clients take no snapshots")
     }
 }

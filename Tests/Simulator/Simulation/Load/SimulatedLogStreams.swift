@@ -1,4 +1,5 @@
 import API
+import Bytes
 import HTTP
 
 /// The shipped ``LogStreams`` in front of one simulated process.
@@ -30,7 +31,7 @@ final class SimulatedLogStreams {
         var offset = 0
         // discarded: the precondition reports it
         guard case .request(let request)? = try? parser.next(bytes.span, from: &offset) else {
-            preconditionFailure("\(target) is not a valid target")
+            invariantFailure("\(target) is not a valid target")
         }
         do throws(APIError) {
             let (_, admitted) = try Self.routes.admit(request, by: .anybody) { 0 }

@@ -7,7 +7,7 @@ extension ContentDigest {
         var (digest, writer) = (Digest(), ByteWriter())
         digest.add(bytes)
         writer.append(digest.value, UInt64(bytes.count), 0, 0)
-        guard let whole = ContentDigest(bytes: writer.bytes) else { preconditionFailure("four words are 32 bytes") }
+        guard let whole = ContentDigest(bytes: writer.bytes) else { invariantFailure("four words are 32 bytes") }
         return whole
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// One of the states in which a crash may leave a disk.
@@ -138,7 +139,7 @@ extension SimulatedDisk {
     private static let combinedNames = 4
 
     private func nameStates(_ detail: CrashDetail) -> [UInt64] {
-        precondition(pendingNames.count <= 64, "a directory is synced before 64 names wait")
+        invariant(pendingNames.count <= 64, "a directory is synced before 64 names wait")
         var masks: [UInt64] = [0]
         var directories: [String] = []
         for (directory, _) in pendingNames where !directories.contains(directory) { directories.append(directory) }

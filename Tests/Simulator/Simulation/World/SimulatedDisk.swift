@@ -37,7 +37,7 @@ public struct SimulatedDisk: DirectoryImage, Sendable {
         recording?.append(operation)
         switch operation {
         case .create(let path):
-            precondition(names[path] == nil, "\(path) is created, but exists")
+            invariant(names[path] == nil, "\(path) is created, but exists")
             files.append(SimulatedFile())
             change(.link(name: path, file: files.count - 1), in: path)
         case .write(let path, let offset, let bytes):
@@ -48,16 +48,16 @@ public struct SimulatedDisk: DirectoryImage, Sendable {
             let file = file(path)
             if !ignoresSync { files[file].sync() }
         case .truncate(let path, let size):
-            precondition(files[file(path)].contents.count >= Int(size), "a cut makes \(path) longer")
+            invariant(files[file(path)].contents.count >= Int(size), "a cut makes \(path) longer")
             files[file(path)].perform(.truncate(size: Int(size)))
         case .link(let source, let target):
-            precondition(names[target] == nil, "\(target) is linked to \(source), but exists")
+            invariant(names[target] == nil, "\(target) is linked to \(source), but exists")
             change(.link(name: target, file: file(source)), in: target)
         case .rename(let source, let target):
-            precondition(names[source] != nil, "\(source) is renamed, but does not exist")
+            invariant(names[source] != nil, "\(source) is renamed, but does not exist")
             change(.rename(from: source, to: target), in: target)
         case .remove(let path):
-            precondition(names[path] != nil, "\(path) is removed, but does not exist")
+            invariant(names[path] != nil, "\(path) is removed, but does not exist")
             change(.unlink(name: path), in: path)
         case .syncDirectory(let path): if !ignoresSync { syncDirectory(path) }
         }
@@ -81,7 +81,7 @@ public struct SimulatedDisk: DirectoryImage, Sendable {
     public var usedBytes: Int { Set(names.values).reduce(0) { $0 + files[$1].contents.count } }
 
     func file(_ path: String) -> Int {
-        guard let file = names[path] else { preconditionFailure("\(path) does not exist") }
+        guard let file = names[path] else { invariantFailure("\(path) does not exist") }
         return file
     }
 

@@ -42,7 +42,7 @@ struct SimulatedFile: Sendable {
 
     /// - Precondition: nothing waits for a sync.
     mutating func flipBit(at offset: Int, bit: Int) {
-        precondition(pending.isEmpty, "bits rot in what is durable")
+        invariant(pending.isEmpty, "bits rot in what is durable")
         durable[offset] ^= 1 << UInt8(bit)
         contents = durable
     }
@@ -197,7 +197,7 @@ extension SimulatedFile {
             let sector = SimulatedFile.sectors(at: offset, count: new.count)[number]
             SimulatedFile.write(new[...], at: offset, to: &bytes)
             for place in sector { bytes[place] = place < stale.count ? stale[place] : 0 }
-        default: preconditionFailure("\(remains) is no state of this file")
+        default: invariantFailure("\(remains) is no state of this file")
         }
         return bytes
     }

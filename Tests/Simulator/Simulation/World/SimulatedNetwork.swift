@@ -1,6 +1,7 @@
 import Bytes
+public import Links
 public import Raft
-public import Replica
+import Replica
 
 /// The requests under way between nodes, and the links that they take.
 public struct SimulatedNetwork {

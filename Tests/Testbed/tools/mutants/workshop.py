@@ -11,17 +11,24 @@ from testbed.children import LOW_PRIORITY
 from tools.mutants.repository import INPUTS, REPOSITORY, git
 
 BUILD_SECONDS = 3600
-CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
+var kept: Set<String> = [TARGETS]
+for target in package.targets.reversed() where kept.contains(target.name) {
+    for case .byNameItem(let name, _) in target.dependencies { kept.insert(name) }
+}
+package.targets.removeAll { !kept.contains($0.name) }
+package.products = []
 if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
 let simulated = [
     "Bytes", "Raft", "StateMachine", "Chunks", "Compaction", "Links", "Members", "Replica", "History", "Simulation",
+    "PeerProtocol", "Formation",
 ]
 for target in package.targets where simulated.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
 }
 """
-"""Optimizes where simulations spend their time. A release build would recompile all dependents of a mutated target."""
+"""Keeps TARGETS and their dependencies, which the manifest lists before them. Optimizes where simulations spend their
+time: a release build would recompile all dependents of a mutated target."""
 
 
 class Workshop:
@@ -52,15 +59,14 @@ class Workshop:
 
     def restore(self, commit: str, test_targets: set[str]) -> None:
         """Makes the tree that of `commit`, reduced to the simulator and some test targets."""
-        names = " ".join(sorted({"raftsim", *test_targets}))
+        names = ", ".join(f'"{name}"' for name in sorted({"raftsim", *test_targets}))
         wanted = {}
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, *INPUTS))) as archive:
             for member in archive:
                 if member.isfile() and (file := archive.extractfile(member)):
                     wanted[member.name] = file.read()
         self._release_manifest = wanted["Package.swift"]
-        manifest = wanted["Package.swift"].decode().replace(CHOSEN_TARGETS, f'Optional("{names}")')
-        wanted["Package.swift"] = (manifest + MANIFEST_TAIL).encode()
+        wanted["Package.swift"] += MANIFEST_TAIL.replace("TARGETS", names).encode()
         write_tree(self.tree, wanted)
 
     def apply(self, patch: Path) -> str | None:

@@ -1,4 +1,4 @@
-import Replica
+import Diagnostics
 import Requests
 import StateMachine
 import Testing

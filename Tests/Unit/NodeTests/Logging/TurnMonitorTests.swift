@@ -1,7 +1,7 @@
-import Bytes
 import API
+import Bytes
+import Diagnostics
 import Reactor
-import Replica
 import Testing
 
 @testable import Node

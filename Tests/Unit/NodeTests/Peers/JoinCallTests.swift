@@ -1,5 +1,5 @@
 import HTTP
-import Replica
+import Members
 import Testing
 
 @testable import Node

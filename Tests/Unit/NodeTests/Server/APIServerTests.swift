@@ -1,9 +1,9 @@
 import Bytes
 import HTTP
 import Raft
-import Replica
-import StateMachine
+import ReplicaTypes
 import Requests
+import StateMachine
 import Testing
 import Tiers
 import Transport

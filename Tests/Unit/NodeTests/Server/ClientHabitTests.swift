@@ -2,10 +2,10 @@ import Bytes
 import HTTP
 import MCP
 import Raft
-import Replica
-import StateMachine
+import ReplicaTypes
 import Requests
 import Startup
+import StateMachine
 import Testing
 import Tiers
 

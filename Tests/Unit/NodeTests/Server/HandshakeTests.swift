@@ -2,7 +2,7 @@ import Bytes
 import HTTP
 import MCP
 import Raft
-import Replica
+import ReplicaTypes
 import Requests
 import Testing
 

@@ -1,7 +1,7 @@
 import API
 import Bytes
 import MCP
-import Replica
+import ReplicaTypes
 import Requests
 import StateMachine
 import Testing

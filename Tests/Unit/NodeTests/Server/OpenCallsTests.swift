@@ -4,11 +4,10 @@ import EtcdAPI
 import HTTP
 import Raft
 import Reactor
-import Replica
 import Requests
+import Startup
 import StateMachine
 import TLS
-import Startup
 import Testing
 import Transport
 

@@ -1,10 +1,12 @@
 import API
 import Bytes
+import Diagnostics
 import HTTP
 import MCP
 import Raft
 import Reactor
 import Replica
+import ReplicaTypes
 import Requests
 import Startup
 import StateMachine

@@ -2,10 +2,9 @@ import Bytes
 import HTTP
 import MCP
 import Raft
-import Replica
-import StateMachine
 import Requests
 import Startup
+import StateMachine
 import Testing
 import Tiers
 import Transport

@@ -1,5 +1,9 @@
 import Bytes
+import Chunks
+import Diagnostics
+import Members
 import Raft
+import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers

@@ -1,4 +1,6 @@
+import Links
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

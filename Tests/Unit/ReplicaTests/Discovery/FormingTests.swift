@@ -1,4 +1,7 @@
+import Diagnostics
+import Members
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,6 +1,8 @@
+import Diagnostics
 import Etcd
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,6 +1,9 @@
 import Bytes
+import Diagnostics
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

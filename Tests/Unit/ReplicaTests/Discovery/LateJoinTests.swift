@@ -1,6 +1,8 @@
 import Bytes
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

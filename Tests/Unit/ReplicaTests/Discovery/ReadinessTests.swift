@@ -1,5 +1,8 @@
 import Diagnostics
+import Links
+import Members
 import Raft
+import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers

@@ -1,3 +1,4 @@
+import Members
 import Raft
 import Simulation
 import StateMachine

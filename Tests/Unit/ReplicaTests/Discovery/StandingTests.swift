@@ -1,5 +1,8 @@
+import Links
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import Testing
 import Tiers

@@ -1,6 +1,10 @@
 import Bytes
+import Chunks
+import Diagnostics
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,5 +1,9 @@
+import Chunks
+import Compaction
+import Diagnostics
 import Etcd
 import Raft
+import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers

@@ -1,5 +1,7 @@
+import Chunks
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,5 @@
 import Bytes
+import Links
 import Raft
 import Replica
 import Testing

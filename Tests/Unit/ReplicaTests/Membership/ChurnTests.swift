@@ -1,4 +1,5 @@
 import Bytes
+import Members
 import Raft
 import Replica
 import Simulation

@@ -1,3 +1,5 @@
+import Diagnostics
+import Links
 import Raft
 import Replica
 import Simulation

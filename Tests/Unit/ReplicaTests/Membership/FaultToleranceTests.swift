@@ -1,4 +1,6 @@
+import Diagnostics
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

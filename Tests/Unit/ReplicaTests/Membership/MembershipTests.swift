@@ -1,5 +1,8 @@
+import Diagnostics
+import Members
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,6 @@
 import Bytes
+import Diagnostics
+import Links
 import Raft
 import Simulation
 import StateMachine

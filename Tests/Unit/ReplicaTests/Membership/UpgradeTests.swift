@@ -1,5 +1,7 @@
 import Bytes
+import Diagnostics
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

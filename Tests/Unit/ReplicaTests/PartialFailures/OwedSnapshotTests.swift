@@ -1,5 +1,6 @@
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import Testing
 import Tiers

@@ -1,6 +1,5 @@
 import Glibc
 import Raft
-import Replica
 import Simulation
 import Testing
 import Tiers

@@ -1,5 +1,5 @@
+import Links
 import Raft
-import Replica
 
 @testable import Simulation
 

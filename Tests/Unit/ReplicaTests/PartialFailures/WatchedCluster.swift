@@ -1,7 +1,10 @@
 import API
 import Bytes
+import Diagnostics
+import Links
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 

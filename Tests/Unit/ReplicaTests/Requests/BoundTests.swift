@@ -1,5 +1,6 @@
 import Bytes
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

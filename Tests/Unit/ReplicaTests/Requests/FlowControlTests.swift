@@ -1,5 +1,7 @@
+import Diagnostics
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,5 @@
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

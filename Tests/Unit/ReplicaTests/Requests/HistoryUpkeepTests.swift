@@ -1,6 +1,7 @@
 import Etcd
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,6 @@
+import Chunks
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

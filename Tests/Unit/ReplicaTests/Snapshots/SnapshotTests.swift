@@ -1,4 +1,6 @@
+import Compaction
 import Raft
+import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing

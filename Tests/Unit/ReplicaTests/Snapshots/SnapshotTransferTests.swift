@@ -1,3 +1,5 @@
+import Compaction
+import Links
 import Raft
 import Simulation
 import StateMachine

@@ -1,5 +1,8 @@
 import Bytes
+import Compaction
+import Diagnostics
 import Raft
+import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers

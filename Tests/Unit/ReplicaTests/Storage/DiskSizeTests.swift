@@ -2,6 +2,7 @@ import Bytes
 import Foundation
 import Raft
 import Replica
+import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers

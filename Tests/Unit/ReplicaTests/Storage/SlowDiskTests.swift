@@ -1,5 +1,4 @@
 import Raft
-import Replica
 import Simulation
 import StateMachine
 import Testing

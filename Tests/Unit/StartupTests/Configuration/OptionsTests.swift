@@ -1,5 +1,6 @@
 import HTTP
 import Logging
+import Members
 import Raft
 import Reactor
 import Replica

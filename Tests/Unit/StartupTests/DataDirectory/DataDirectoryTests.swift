@@ -1,6 +1,5 @@
 import Foundation
 import Raft
-import Replica
 import Storage
 import Testing
 

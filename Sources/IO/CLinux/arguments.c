@@ -1,4 +1,4 @@
-#include "arguments.h"
+#include "CLinux.h"
 
 #include <features.h>
 

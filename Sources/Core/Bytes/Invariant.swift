@@ -1,9 +1,8 @@
-// The standard library drops the message of a failed precondition in release builds. These functions shadow its own
-// and keep the message. Package.swift imports this module into every target, so no file can forget it.
+// The sources use these functions instead of `precondition`, which drops its message in a release build.
 
 /// Aborts the process with `message` unless `condition` holds, in every build configuration.
 @_transparent
-public func precondition(
+public func invariant(
     _ condition: @autoclosure () -> Bool, _ message: @autoclosure () -> String = String(), file: StaticString = #fileID,
     line: UInt = #line
 ) {
@@ -12,14 +11,14 @@ public func precondition(
 
 /// Aborts the process with `message`, in every build configuration.
 @_transparent
-public func preconditionFailure(
+public func invariantFailure(
     _ message: @autoclosure () -> String = String(), file: StaticString = #fileID, line: UInt = #line
 ) -> Never {
     abort(message, file, line)
 }
 
-/// The closure and the attribute hide the message's side effects from the optimizer. Otherwise each caller of a function
-/// with a precondition would retain all that it has loaded before the call.
+/// The closure and the attribute hide the message's side effects from the optimizer. Otherwise each caller of a
+/// function with an invariant would retain all that it has loaded before the call.
 @usableFromInline @inline(never) @_semantics("programtermination_point")
 func abort(_ message: () -> String, _ file: StaticString, _ line: UInt) -> Never {
     fatalError("broken invariant: \(message())", file: file, line: line)

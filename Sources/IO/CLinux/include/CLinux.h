@@ -1,0 +1,64 @@
+// The calls of Linux and glibc that Swift's Glibc module lacks or cannot express.
+
+#ifndef CLINUX_H
+#define CLINUX_H
+
+#include <malloc.h> // malloc_trim and mallopt
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+// MARK: The process
+
+/// The number of arguments that the process was started with, its own name included: `argc`.
+int arguments_count(void);
+
+/// The argument at `index`, which is below the count: `argv[index]`.
+const char *arguments_at(int index);
+
+/// True if the process ignores a signal. Swift cannot compare a handler with SIG_IGN.
+bool process_ignores(int signal);
+
+/// Makes the process the parent of its descendants that lose theirs. Returns 0, or -1 with errno.
+int process_adopt_orphans(void);
+
+/// Sets the name that ps(1) and killall(1) use.
+void process_set_name(const char *name);
+
+/// Starts a program, looked for in PATH, with this environment and no signal blocked. Returns 0, or the errno.
+int process_start(pid_t *child, char *const words[]);
+
+// MARK: TCP sockets
+
+/// Accepts a connection that neither blocks nor outlives an exec.
+int socket_accept(int listener, struct sockaddr *address, socklen_t *length);
+
+/// True if the peer has shut down its sending side, or the connection has failed.
+bool socket_has_peer_ended(int descriptor);
+
+/// The milliseconds since the socket last received data; 0 on failure.
+uint32_t socket_input_age(int descriptor);
+
+/// The length of the send queue in bytes; 0 on failure.
+int socket_unacknowledged_bytes(int descriptor);
+
+/// The part of that queue which TCP has not sent yet; 0 on failure.
+int socket_unsent_bytes(int descriptor);
+
+/// The rate at which the network last delivered the socket's packets, in bytes per second: 0 if it is unknown, and
+/// -1 if no packet is in flight.
+int64_t socket_delivery_rate(int descriptor);
+
+// MARK: Files
+
+/// Writes that range of a file to the device, and waits for it: sync_file_range(2). Nothing becomes durable by it.
+/// Returns 0, or the errno.
+int writeback_range(int descriptor, int64_t offset, int64_t count);
+
+/// Makes everything on the file system of that file durable: syncfs(2). Returns 0, or the errno.
+int writeback_file_system(int descriptor);
+
+/// Starts to write that range of a file to the device, without waiting. Errors are left to the next fsync.
+void writeback_start(int descriptor, int64_t offset, int64_t count);
+
+#endif
