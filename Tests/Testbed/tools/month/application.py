@@ -10,11 +10,11 @@ from pathlib import Path
 from raftd import Client
 from raftd.langgraph import RaftdSaver
 from testbed import children
+from testbed.machines.machine import Machine
 from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK
 from testbed.programs import REPOSITORY
 
-from .machine import Machine
 from .outages import CLIENT_TIMEOUT_SECONDS
 from .users import ChatUser, GraphUser, Probe, User
 

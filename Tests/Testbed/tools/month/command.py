@@ -12,6 +12,7 @@ from random import randrange
 
 from testbed import namespaces
 from testbed.links import HUB, Network
+from testbed.machines.machine import Machine
 from testbed.node import NodeFailure
 from testbed.packages import require, require_debian
 from testbed.partial_failures.faults import PACKAGES
@@ -21,7 +22,6 @@ from testbed.s3 import S3Server
 
 from tools.month import installation
 from tools.month.faults import Faults
-from tools.month.machine import Machine
 
 
 def main() -> int:

@@ -9,6 +9,8 @@ from itertools import combinations
 from random import Random
 
 from testbed.links import Link, Network
+from testbed.machines.machine import Machine
+from testbed.machines.services import NODE, POLL_SECONDS
 from testbed.node import NodeFailure
 from testbed.partial_failures.connections import Connections
 from testbed.partial_failures.faults import ANY_STALL, FAULTS, phases
@@ -17,9 +19,7 @@ from testbed.s3 import S3Server
 from testbed.units import is_orderly_restart
 
 from .health import leader, wait_healthy
-from .machine import Machine
 from .outages import ROUND_TRIP_SECONDS
-from .services import NODE, POLL_SECONDS
 
 NEAR, FAR = Link(rtt_ms=2), Link(rtt_ms=ROUND_TRIP_SECONDS * 1000)
 REPLACEMENT_SECONDS = 75.0

@@ -4,10 +4,9 @@ import json
 import time
 from typing import Any
 
+from testbed.machines.machine import Machine
+from testbed.machines.services import BACKUP
 from testbed.node import NodeFailure
-
-from .machine import Machine
-from .services import BACKUP
 
 HEAL_SECONDS = 300
 REST_SECONDS = 30

@@ -5,13 +5,12 @@ The machines have no apt, sshd or systemd, so those commands are emulated. Tests
 import re
 import shutil
 
+from testbed.machines.machine import Machine
+from testbed.machines.services import BACKUP, NODE
 from testbed.node import NodeFailure
 from testbed.operations import INSTALLATION, blocks, rclone_configuration, sections
 from testbed.s3 import S3Server
 from testbed.units import setting
-
-from .machine import Machine
-from .services import BACKUP, NODE
 
 
 def install(machines: list[Machine], bucket: S3Server) -> None:

@@ -3,8 +3,9 @@
 from collections import Counter
 from collections.abc import Iterator
 
+from testbed.machines.machine import Machine
+
 from .application import Application
-from .machine import Machine
 
 
 def violations(application: Application, machines: list[Machine]) -> Iterator[str]:

@@ -4,14 +4,14 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 
+from testbed.machines.machine import Machine
+from testbed.machines.services import NODE
 from testbed.periods import Period, gaps
 from testbed.s3 import S3Server
 
 from . import health, judge, operator, outages
 from .application import Application
 from .faults import Faults
-from .machine import Machine
-from .services import NODE
 
 QUIET_SECONDS = 10
 """Of load between two faults."""

@@ -3,11 +3,11 @@
 import subprocess
 from pathlib import Path
 
+from testbed.machines.machine import Machine
 from testbed.node import NodeFailure
 from testbed.s3 import S3Server
 
 from .application import UNLUCKY, Application
-from .machine import Machine
 from .users import RECOVERED
 
 

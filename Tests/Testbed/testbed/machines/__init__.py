@@ -1,0 +1,1 @@
+"""Machines with the files and services of the Debian packages, on which tests type the manual's commands."""
