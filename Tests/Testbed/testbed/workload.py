@@ -22,7 +22,7 @@ class Connection:
     """Retries a request on the next node until it has a definite result."""
 
     def __init__(self, nodes: list[Node], access: Access):
-        self._clients = [Client(node.client_port, 30, access=access) for node in nodes]
+        self._clients = [Client(node.client_port, 30, node.site.host, access) for node in nodes]
 
     def send(self, method: str, path: str, body: bytes | dict | None = None) -> Answer:
         """Raises NodeFailure unless the result is a success or 404."""

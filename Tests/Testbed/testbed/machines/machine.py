@@ -1,12 +1,15 @@
 """A machine in namespaces, with the files of the Debian packages at their usual paths. Needs root."""
 
 import json
+import re
 import shlex
 import shutil
+import socket
 import subprocess
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
+from tempfile import TemporaryFile
+from typing import IO, Any
 
 from testbed import children, manual
 from testbed.node import NodeFailure, Site
@@ -21,24 +24,25 @@ from .services import BACKUP, NODE, SHIPPER, Services
 DEBIAN = REPOSITORY / "deploy/debian"
 DISK_MIB = 2048
 COMMAND_SECONDS = 900
-# These differ from the packages' settings, to make the work of days happen in minutes.
-NODE_SETTINGS = {"archive-after": "30s", "snapshot-entries": 5000, "segment-size": "8MiB"}
-BACKUP_SETTINGS = "BACKUP_EVERY=5m\nBACKUP_KEEP_LAST=3\nBACKUP_KEEP_DAYS=0\n"
 # The host's files stay unchanged: a read-only overlay adds the machine's own.
 MOUNTS = """
 hostname "$1"
 for tree in /etc /usr /var/lib; do mount -t overlay -o "ro,lowerdir=files$tree:$tree" overlay $tree; done
 mount --bind files/etc/raftd /etc/raftd
 mount --bind disk /var/lib/raftd
+mount --bind backups /var/backups
 echo
 exec sleep infinity
 """
+SYSTEMCTL = 'systemctl() { echo "$*" >&"$SYSTEMD" && read -r -u "$SYSTEMD"; }'
+"""Sends its arguments through the socket $SYSTEMD, and waits until they have been carried out."""
 
 
 class Machine:
     """Runs within a `with`, at first with no service. It is named after `folder`, which has its files and logs."""
 
-    def __init__(self, folder: Path, site: Site, programs: Programs):
+    def __init__(self, folder: Path, site: Site, programs: Programs, settings: dict[str, Any], backup_settings: str):
+        """The settings are added to those of the packages, in raftd.json and backup.env."""
         self.name, self.site = folder.name, site
         self.url = f"https://{site.host}:8001"
         self.home, self.settings = folder / "home", folder / "files/etc/raftd"
@@ -46,10 +50,10 @@ class Machine:
         self.services = Services(self._launch)
         self.profile = ""
         """The lines of root's ~/.bashrc."""
-        self._folder, self._programs = folder, programs
+        self._folder = folder
+        self._unpack(programs, settings, backup_settings)
 
     def __enter__(self) -> "Machine":
-        self._unpack()
         with ExitStack() as stack:
             stack.enter_context(self.disk)
             command = ["unshare", "--mount", "--uts", "sh", "-ec", MOUNTS, "sh", self.name]
@@ -67,16 +71,26 @@ class Machine:
 
     def run(self, commands: str) -> str:
         """Types them as root, and returns their output. Raises NodeFailure if one fails: see `manual.checked`."""
-        script = f"{manual.PRELUDE}\n{self.profile}{manual.checked(commands)}"
+        status, output, errors = self.paste(manual.checked(commands), manual.PRELUDE)
+        if status != 0:
+            raise NodeFailure(f"{self.name}: the last command exited with {status}:\n{errors}{output}")
+        return output
+
+    def paste(self, commands: str, prelude: str = "") -> tuple[int, str, str]:
+        """The status, stdout and stderr of a shell that, like a terminal, continues after an error."""
+        ours, theirs = socket.socketpair()
+        script = f"SYSTEMD={theirs.fileno()}\n{SYSTEMCTL}\n{prelude}\n{self.profile}{commands}"
         command = ["timeout", str(COMMAND_SECONDS), "bash", "-c", script]
-        with self._start(command, None, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as shell:
+        with ours, TemporaryFile() as output, TemporaryFile() as errors:
+            with theirs:
+                shell = self._start(command, None, stdout=output, stderr=errors, pass_fds=[theirs.fileno()])
             try:
-                output, errors = (each.decode(errors="replace") for each in shell.communicate())
+                for request in ours.makefile():
+                    self._systemctl(request)
+                    ours.sendall(b"\n")
+                return shell.wait(), _text_of(output), _text_of(errors)
             finally:
                 children.stop(shell)
-        if shell.returncode != 0:
-            raise NodeFailure(f"{self.name}: the last command exited with {shell.returncode}:\n{errors}{output}")
-        return output
 
     def as_host(self, connections: Connections) -> Host:
         site = Site(self.site.host, launcher=self._launcher)
@@ -98,18 +112,32 @@ class Machine:
         for path in self.disk.path.iterdir():
             shutil.rmtree(path)
 
-    def _unpack(self) -> None:
+    def _unpack(self, programs: Programs, settings: dict[str, Any], backup_settings: str) -> None:
         files = self._folder / "files"
         for folder in ("etc/raftd", "usr/bin", "usr/libexec/raftd", "var/lib/raftd"):
             (files / folder).mkdir(parents=True)
-        for folder in ("home", "tmp"):
+        for folder in ("home", "tmp", "backups"):
             (self._folder / folder).mkdir()
-        for program in (self._programs.raftd, self._programs.raftctl):
+        for program in (programs.raftd, programs.raftctl):
             (files / "usr/bin" / program.name).symlink_to(program)
         shutil.copy(UNITS / BACKUP, files / "usr/libexec/raftd")
         packaged = json.loads((DEBIAN / "raftd.json").read_text())
-        (self.settings / "raftd.json").write_text(json.dumps(packaged | NODE_SETTINGS | {"node-id": self.name}))
-        (self.settings / "backup.env").write_text((DEBIAN / "backup.env").read_text() + BACKUP_SETTINGS)
+        (self.settings / "raftd.json").write_text(json.dumps(packaged | settings | {"node-id": self.name}))
+        (self.settings / "backup.env").write_text((DEBIAN / "backup.env").read_text() + backup_settings)
+
+    def _systemctl(self, request: str) -> None:
+        match request.split():
+            case ["start", unit] if setting(unit, "Type") == "oneshot":
+                self.run(setting(unit, "ExecStart") or "")
+            case ["start", *units] | ["enable", "--now", *units]:
+                self.services.start(*units)
+            case ["stop", *units]:
+                self.services.stop(*units)
+            case ["restart", *units]:
+                self.services.stop(*units)
+                self.services.start(*units)
+            case _:
+                raise NodeFailure(f"{self.name} does not emulate systemctl {request}")
 
     @property
     def _launcher(self) -> tuple[str, ...]:
@@ -122,3 +150,14 @@ class Machine:
         enter = [*self._launcher, "env", f"--chdir={self.home}"]
         variables = {"PATH": "/usr/sbin:/usr/bin", "HOME": str(self.home), "TMPDIR": str(self._folder / "tmp")}
         return children.start(command, log, enter, env=variables, **options)
+
+
+def localized(text: str, machines: list[Machine], bucket: str) -> str:
+    """Replaces the manual's addresses and bucket."""
+    text = re.sub(r"10\.0\.0\.(\d)", lambda address: machines[int(address[1]) - 1].site.host, text)
+    return text.replace("s3:my-bucket", bucket)
+
+
+def _text_of(file: IO[bytes]) -> str:
+    file.seek(0)
+    return file.read().decode(errors="replace")

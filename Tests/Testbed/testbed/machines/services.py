@@ -43,6 +43,9 @@ class Services:
     def process(self, unit: str) -> children.Child | None:
         return self._running.get(unit)
 
+    def is_enabled(self, unit: str) -> bool:
+        return unit in self._due
+
     def start(self, *units: str) -> None:
         with self._lock:
             self._due |= dict.fromkeys(units, 0.0)

@@ -20,8 +20,8 @@ from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 from testbed.s3 import S3Server
 
-from tools.month import installation
 from tools.month.faults import Faults
+from tools.month.installation import BACKUP_SETTINGS, NODE_SETTINGS, install
 
 
 def main() -> int:
@@ -44,12 +44,12 @@ def main() -> int:
         network = stack.enter_context(Network(3))
         bucket = stack.enter_context(S3Server(folder / "bucket", host=HUB))
         machines = [
-            stack.enter_context(Machine(folder / f"db{number}", site, programs))
+            stack.enter_context(Machine(folder / f"db{number}", site, programs, NODE_SETTINGS, BACKUP_SETTINGS))
             for number, site in enumerate(network.sites, 1)
         ]
         faults = Faults(machines, network, bucket, options.seed)
         try:
-            installation.install(machines, bucket)
+            install(machines, bucket)
             application = stack.enter_context(Application(machines, folder, options.seed))
             violations.extend(Month(machines, bucket, application, faults).run(options.minutes * 60))
         except NodeFailure as failure:

@@ -5,12 +5,15 @@ The machines have no apt, sshd or systemd, so those commands are emulated. Tests
 import re
 import shutil
 
-from testbed.machines.machine import Machine
+from testbed.machines.machine import Machine, localized
 from testbed.machines.services import BACKUP, NODE
 from testbed.node import NodeFailure
 from testbed.operations import INSTALLATION, blocks, rclone_configuration, sections
 from testbed.s3 import S3Server
-from testbed.units import setting
+
+# These differ from the packages' settings, to make the work of days happen in minutes.
+NODE_SETTINGS = {"archive-after": "30s", "snapshot-entries": 5000, "segment-size": "8MiB"}
+BACKUP_SETTINGS = "BACKUP_EVERY=5m\nBACKUP_KEEP_LAST=3\nBACKUP_KEEP_DAYS=0\n"
 
 
 def install(machines: list[Machine], bucket: S3Server) -> None:
@@ -20,8 +23,7 @@ def install(machines: list[Machine], bucket: S3Server) -> None:
             for machine in machines:
                 (machine.settings / "rclone.conf").write_text(rclone_configuration(bucket.remote))
             continue
-        text = re.sub(r"10\.0\.0\.(\d)", lambda address: machines[int(address[1]) - 1].site.host, text)
-        where, *lines = re.split(r"\n(?!#> )", text.replace("s3:my-bucket", bucket.bucket).strip())
+        where, *lines = re.split(r"\n(?!#> )", localized(text, machines, bucket.bucket).strip())
         for machine in machines:
             if machine.name in where or where == "# on each machine":
                 for line in lines:
@@ -39,13 +41,7 @@ def _type(machine: Machine, line: str, machines: list[Machine]) -> None:
             shutil.copy(other.home / name, machine.home)
         case ["export", *_]:
             machine.profile += f"{line}\n"
-        case ["systemctl", "stop", *units]:
-            machine.services.stop(*units)
-        case ["systemctl", "enable", "--now", *units]:
-            machine.services.start(*units)
-        case ["systemctl", "start", unit] if setting(unit, "Type") == "oneshot":
-            machine.run(setting(unit, "ExecStart") or "")
-        case ["raftctl", *_]:
+        case ["raftctl" | "systemctl", *_]:
             machine.run(line)
         case _:
             raise NodeFailure(f"install.md has a command that this scenario does not know: {line}")
