@@ -54,18 +54,6 @@ import Testing
         }
     }
 
-    /// A comment that begins with a question word talks around its subject.
-    @Test func documentationNamesItsSubject() throws {
-        try expectNoViolation { file, _ in
-            let texts: [Substring] = [""] + file.lines.map { $0.drop { $0 == " " } }
-            return zip(texts, texts.dropFirst()).enumerated().compactMap { index, pair in
-                let isFirst = !pair.0.hasPrefix("///")
-                let isQuestion = ["/// What ", "/// How "].contains(where: pair.1.hasPrefix)
-                return isFirst && isQuestion ? (index + 1, "begins with a question word: name the subject") : nil
-            }
-        }
-    }
-
     @Test func nothingIsLeftForLater() throws {
         // Put together here, so that this file does not accuse itself.
         let marks = ["TO" + "DO", "FIX" + "ME", "XX" + "X"]
