@@ -19,10 +19,11 @@ from testbed.partial_failures.faults import FAULTS, PACKAGES, Fault
 from testbed.partial_failures.host import Host, disks_in_memory
 from testbed.partial_failures.probes import RECOVERY_SECONDS, Probes
 from testbed.periods import Period
+from testbed.polling import wait_for
 from testbed.programs import Programs
 from testbed.running import fresh_folder
 
-from benchmarks.network.stores import Etcd, Raftd, Store, try_call, wait_for
+from benchmarks.network.stores import Etcd, Raftd, Store, try_call
 from benchmarks.peers import binaries
 
 ROWS = [name for name in FAULTS if name != "stalled_report"]

@@ -1,15 +1,13 @@
 """The memory of nodes that hold many conversations."""
 
 import asyncio
-import re
 from collections.abc import Iterator
-from pathlib import Path
 from random import Random
 
 from raftd import AsyncClient
 from raftd.openai_agents import RaftdSession
 from testbed.cluster import Cluster
-from testbed.node import Node
+from testbed.support.metrics import peak_memory
 
 from . import items
 
@@ -31,7 +29,7 @@ async def measure(cluster: Cluster, conversations: int, writes: int) -> bool:
             numbers = iter(range(conversations))
             stored += sum(await asyncio.gather(*(_write(client, numbers, part, writes) for _ in range(WRITERS))))
         cluster.wait_caught_up(timeout=SETTLE_SECONDS)
-        sizes = {node.node_id: [node.resident_bytes, _peak_bytes(node)] for node in cluster.nodes}
+        sizes = {node.node_id: [node.resident_bytes, peak_memory(node)] for node in cluster.nodes}
         cluster.stop()
         cluster.start(timeout=SETTLE_SECONDS)
         cluster.wait_caught_up(timeout=SETTLE_SECONDS)
@@ -64,8 +62,3 @@ def _part(number: int, part: int, parts: int) -> list[items.Item]:
 
 def _session(client: AsyncClient, number: int) -> RaftdSession:
     return RaftdSession(client, f"user-{number // 10}/chat-{number}", ttl=30 * 86400)
-
-
-def _peak_bytes(node: Node) -> int:
-    [kilobytes] = re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())
-    return 1024 * int(kilobytes)

@@ -7,7 +7,6 @@ goal is that all work completes.
 """
 
 import argparse
-import math
 import os
 import tempfile
 from collections.abc import Callable
@@ -23,7 +22,7 @@ from testbed.namespaces import obstacle
 from testbed.node import NodeFailure
 from testbed.packages import require, require_debian
 from testbed.programs import Programs
-from testbed.running import Arguments, conclude, run
+from testbed.running import Arguments, conclude, positive, run
 
 from benchmarks.network import latencies, transfers
 from benchmarks.network.stores import Etcd, Raftd, Store
@@ -144,12 +143,6 @@ def parse() -> argparse.Namespace:
 
 def not_negative(text: str) -> float:
     return 0.0 if float(text) == 0 else positive(text)
-
-
-def positive(text: str) -> float:
-    if not 0 < float(text) < math.inf:
-        raise argparse.ArgumentTypeError(f"{text} is not a positive number")
-    return float(text)
 
 
 if __name__ == "__main__":

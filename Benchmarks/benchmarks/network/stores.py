@@ -3,20 +3,19 @@
 import json
 import random
 import shutil
-import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from testbed.children import Child
 from testbed.client import Answer, Client, NoAnswer, NotSent
 from testbed.etcd_server import EtcdServer, to_json
 from testbed.links import CLIENT_PORT, CLUSTER_PORT, Network
-from testbed.node import Node, NodeFailure, Site
+from testbed.node import Node, Site
+from testbed.polling import wait_for
 from testbed.programs import Programs
 
-T = TypeVar("T")
 Member = Node | EtcdServer
 HANG_SECONDS = 60.0
 JSON = {"Content-Type": "application/json"}
@@ -47,16 +46,6 @@ def try_call(site: Site, path: str, timeout: float = 2.0, **fields: Any) -> dict
 def serves_reads(site: Site) -> bool:
     """A linearizable read succeeds, so the member has applied all earlier writes."""
     return try_call(site, "kv/range", key=b"absent") is not None
-
-
-def wait_for(what: str, condition: Callable[[], T | None], seconds: float = HANG_SECONDS) -> T:
-    """Raises NodeFailure."""
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if result := condition():
-            return result
-        time.sleep(0.1)
-    raise NodeFailure(f"waited {seconds:.0f} s in vain for {what}")
 
 
 class Store(ABC):

@@ -10,9 +10,10 @@ from functools import partial
 from testbed.client import NoAnswer, NotSent
 from testbed.links import Link
 from testbed.node import NodeFailure, Site
+from testbed.polling import wait_for
 from testbed.recorder import Writers
 
-from .stores import HANG_SECONDS, connect, put, put_request, serves_reads, wait_for
+from .stores import HANG_SECONDS, connect, put, put_request, serves_reads
 from .trial import Figure, Trial
 
 LARGE_WRITERS = 12

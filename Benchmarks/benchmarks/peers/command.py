@@ -8,12 +8,11 @@ long row crossed no snapshot, or a ratio of --want was missed.
 """
 
 import argparse
-import math
 import tempfile
 from pathlib import Path
 
 from testbed.programs import Programs
-from testbed.running import Arguments, run
+from testbed.running import Arguments, positive, run
 
 from benchmarks import records
 from benchmarks.loadgen.driver import build
@@ -92,12 +91,6 @@ def parse() -> argparse.Namespace:
 def count(text: str) -> int:
     positive(text)
     return int(text)
-
-
-def positive(text: str) -> float:
-    if not 0 < float(text) < math.inf:
-        raise argparse.ArgumentTypeError(f"{text} is not a positive number")
-    return float(text)
 
 
 def goal(text: str) -> tuple[str, float]:

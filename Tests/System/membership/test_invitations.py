@@ -7,6 +7,7 @@ from testbed.client import Access
 from testbed.linearizability.load import Load
 from testbed.support.callers import api, peer, refusal
 from testbed.support.commands import output_of
+from testbed.support.healing import wait_unready
 from testbed.support.nodes import grow, roles, start
 from testbed.support.secure import Authority
 from testbed.support.tokens import require_tokens
@@ -29,10 +30,6 @@ def post(via, change, **document):
 def join(node, via):
     post(via, "join", node_id=node.node_id, addr=node.cluster_address)
     eventually(f"{node.node_id} to be ready", lambda: node.is_ready)
-
-
-def wait_unready(node, reason):
-    eventually(f"/readyz to say {reason}", lambda: (r := node.ask("/readyz")) and r.status == 503 and reason in r.text)
 
 
 def test_an_invited_node_restarts_in_its_own_process(programs, started_cluster, tmp_path):

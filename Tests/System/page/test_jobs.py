@@ -13,22 +13,18 @@ from playwright.sync_api import expect
 from .queues import Queue, fill_queues
 from .test_safety import FIND_VIOLATIONS, VISIBLE
 from .test_tokens import create_token, sign_in
-from .world import DESKTOP, HOSTILE, LONG_NUMBER, PHONE, Filler, World
+from .world import DESKTOP, HOSTILE, LONG_NUMBER, PHONE, Filler
 
 SHELL_TEXT = ["'", '"', "\\", "$(touch ran)", "`touch ran`", ";", "  ", "\n", "\t", "\u00a0", "\u202e", "!!", "*", "~"]
 SHELL_TEXT += ["-", "--help", "#", "%2F", "/", "?", "&", "+", "é", "שלום", "😀", "7", "<b>"]
 
 
 @pytest.fixture
-def world(node_clock, new_cluster, browser):
+def cluster(node_clock, new_cluster):
     """One node for each test, because failed jobs change every tab."""
     cluster = new_cluster(count=1)
     cluster.start()
-    world = World(cluster, browser)
-    yield world
-    complaints = list(world.complaints)
-    world.close()
-    assert not complaints
+    return cluster
 
 
 @pytest.fixture

@@ -1,30 +1,27 @@
 """A node's archived entries, as its metrics, files and log show them."""
 
 import re
-import time
 from contextlib import suppress
 from pathlib import Path
 
 from .forked_conversations import append, send
-from .node import Node, NodeFailure
+from .node import Node
+from .polling import wait_for
+from .support.metrics import metric
 
 ARCHIVED = "raftd_sessions_archived_bytes"
 RESIDENT = "raftd_sessions_resident_bytes"
 
 
 def gauge(node: Node, name: str) -> int:
-    return int(node.get("/metrics").text.partition(f"\n{name} ")[2].split()[0])
+    return metric(node, name.removeprefix("raftd_"))
 
 
 def wait_archived(leader: Node, timeout: float = 120.0) -> int:
     """With --archive-after=0: waits until all entries are archived, and returns their size."""
     # No metric counts short logs as archivable. This one counts, and is archived last since it is the newest.
     append(leader, "~newest", ["." * 2000])
-    deadline = time.monotonic() + timeout
-    while gauge(leader, "raftd_sessions_archivable_bytes"):
-        if time.monotonic() > deadline:
-            raise NodeFailure(f"{leader.node_id} has not archived its entries after {timeout:.0f} s")
-        time.sleep(0.01)
+    wait_for("the archiver", lambda: not gauge(leader, "raftd_sessions_archivable_bytes"), timeout, pause=0.01)
     send(leader, "DELETE", "/v1/sessions/~newest")
     return gauge(leader, ARCHIVED)
 

@@ -4,14 +4,13 @@ import os
 import shutil
 import socket
 import subprocess
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from . import children
-from .node import NodeFailure
+from .polling import wait_started
 from .ports import LOOPBACK, free_ports
 
 START_SECONDS = 30.0
@@ -44,14 +43,9 @@ def redis(binary: Path = Path("redis-server")) -> Iterator[str]:
     """The address of a new server that calls fsync before it acknowledges a write."""
     [port] = free_ports(1)
     with TemporaryDirectory() as folder:
-        log = Path(folder) / "log"
         server = start_redis(port, Path(folder), binary=binary)
         try:
-            deadline = time.monotonic() + START_SECONDS
-            while not answers_ping(port):
-                if server.poll() is not None or time.monotonic() > deadline:
-                    raise NodeFailure(f"Redis did not start:\n{log.read_text()}")
-                time.sleep(0.02)
+            wait_started(server, Path(folder) / "log", lambda: answers_ping(port), START_SECONDS)
             yield f"redis://{LOOPBACK}:{port}"
         finally:
             children.stop(server)

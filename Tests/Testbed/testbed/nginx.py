@@ -3,14 +3,14 @@
 import re
 import signal
 import socket
-import time
 from itertools import cycle
 from pathlib import Path
 
 from . import children
 from .cluster import Cluster
-from .node import Node, NodeFailure
+from .node import Node
 from .packages import require_debian
+from .polling import wait_started
 from .ports import LOOPBACK, free_ports
 from .programs import REPOSITORY
 
@@ -102,12 +102,8 @@ def start_nginx(configuration: Path, *ports: int) -> children.Child:
     log = folder / "nginx.log"
     alone = f"daemon off; master_process off; pid {folder}/nginx.pid;"
     nginx = children.start(["/usr/sbin/nginx", "-p", folder, "-c", configuration, "-e", "stderr", "-g", alone], log)
-    deadline = time.monotonic() + START_SECONDS
-    while nginx.poll() is None and time.monotonic() < deadline:
-        if all(map(_accepts, ports)):
-            return nginx
-        time.sleep(0.01)
-    raise NodeFailure(f"nginx does not start: {log.read_text()}")
+    wait_started(nginx, log, lambda: all(map(_accepts, ports)), START_SECONDS)
+    return nginx
 
 
 def _accepts(port: int) -> bool:

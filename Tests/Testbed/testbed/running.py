@@ -1,6 +1,7 @@
 """The begin and the end of a script."""
 
 import argparse
+import math
 import shutil
 import signal
 import sys
@@ -24,6 +25,12 @@ class Arguments(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         self.print_usage(sys.stderr)
         self.exit(64, f"{self.prog}: {message}\n")
+
+
+def positive(text: str) -> float:
+    if not 0 < float(text) < math.inf:
+        raise argparse.ArgumentTypeError(f"{text} is not a positive number")
+    return float(text)
 
 
 def fresh_folder(name: str) -> Path:

@@ -5,7 +5,6 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -13,6 +12,7 @@ from pathlib import Path
 from . import children
 from .node import NodeFailure
 from .packages import require, require_debian
+from .polling import wait_started
 from .ports import LOOPBACK, free_ports
 
 KINDS = ("moto", "minio")
@@ -48,7 +48,7 @@ class S3Server:
         self.folder.mkdir(parents=True, exist_ok=True)
         self._process = self._start_minio() if self.kind == "minio" else self._start_moto()
         try:
-            self._wait_ready(self._process)
+            wait_started(self._process, self.log, self._is_ready, START_SECONDS)
             self.rclone("mkdir", self.bucket)
         except BaseException:
             self.stop()
@@ -114,13 +114,6 @@ class S3Server:
         }
         command = [binary, "server", f"--address={self.host}:{self.port}", f"--certs-dir={self.folder / 'certs'}"]
         return children.start([*command, self.folder / "data"], self.log, env=self.environment | settings)
-
-    def _wait_ready(self, process: children.Child) -> None:
-        deadline = time.monotonic() + START_SECONDS
-        while not self._is_ready():
-            if process.poll() is not None or time.monotonic() > deadline:
-                raise NodeFailure(f"{self.kind} does not start: {self.log.read_text(errors='replace')}")
-            time.sleep(0.02)
 
     def _is_ready(self) -> bool:
         connection = http.client.HTTPConnection(self.host, self.port, timeout=START_SECONDS)

@@ -9,7 +9,6 @@ catch up so.
 import argparse
 import json
 import subprocess
-import threading
 import time
 from dataclasses import dataclass, field
 from functools import partial
@@ -20,6 +19,7 @@ from testbed.members import join, leave
 from testbed.node import Node
 from testbed.paced_load import PacedLoad
 from testbed.programs import Programs
+from testbed.recorder import Background
 from testbed.running import Arguments, conclude, fresh_folder, run
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
@@ -57,16 +57,10 @@ class Peaks:
     """The bound of the largest log folder."""
     resident: dict[str, int] = field(default_factory=dict)
     excess: list[str] = field(default_factory=list)
-    _stopping: threading.Event = field(default_factory=threading.Event)
 
-    def watch(self) -> None:
-        while not self._stopping.wait(0.5):
-            for node in self.nodes:
-                if node.is_running:
-                    self.take(node)
-
-    def stop(self) -> None:
-        self._stopping.set()
+    def sample(self) -> None:
+        for node in self.nodes:
+            self.take(node)
 
     def take(self, node: Node) -> None:
         data, log = node.disk_bytes("data"), node.disk_bytes("raft_log")
@@ -102,15 +96,14 @@ def main() -> int:
 
 def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
     peaks = Peaks(cluster.nodes, options.scale.segment_bytes)
-    watcher = threading.Thread(target=peaks.watch, daemon=True)
+    watcher = Background().repeating(peaks.sample, pause=0.5)
     watcher.start()
     print("  GiB  puts/s  p99 ms  errors  log MiB  bound  data MiB  resident MiB of each node", flush=True)
     for number in range(options.gib):
         result = bench(cluster, options)
         if options.scale.is_paced:
             cluster.wait_for("snapshots", partial(have_snapshots, cluster, options.scale), HANG_SECONDS)
-        for node in cluster.nodes:
-            peaks.take(node)
+        peaks.sample()
         log, bound, data, resident = peaks.take_all()
         gib = (number + 1) * options.scale.round_bytes / (1 << 30)
         print(
@@ -119,8 +112,7 @@ def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
             f"{bound // MIB:5}  {data // MIB:8}  {' '.join(str(size // MIB) for size in resident.values())}",
             flush=True,
         )
-    peaks.stop()
-    watcher.join()
+    watcher.stop()
     return peaks.excess[:5]
 
 

@@ -10,12 +10,12 @@ import json
 import shutil
 import subprocess
 import tarfile
-import time
 from pathlib import Path
 
 from testbed.client import Client
 from testbed.history import RELEASED, releases
-from testbed.node import Node, NodeFailure
+from testbed.node import Node
+from testbed.polling import wait_started
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 
@@ -58,7 +58,7 @@ def answers(node: Node, requests: list[dict], then: list[str | Path] | None = No
     """What a node says to the requests, one after the other. Runs the command `then` before the node stops."""
     node.start()
     try:
-        wait_ready(node)
+        wait_started(node.process, node.log, lambda: node.is_ready, 30)
         with Client(node.client_port) as client:
             found = [answer(client, request) for request in requests]
         if then:
@@ -66,15 +66,6 @@ def answers(node: Node, requests: list[dict], then: list[str | Path] | None = No
         return found
     finally:
         node.stop()
-
-
-def wait_ready(node: Node) -> None:
-    deadline = time.monotonic() + 30.0
-    while not node.is_ready:
-        node.check_running()
-        if time.monotonic() > deadline:
-            raise NodeFailure(f"{node.log} says why it is not ready after 30 s")
-        time.sleep(0.05)
 
 
 def answer(client: Client, request: dict) -> dict:

@@ -16,6 +16,7 @@ from random import Random
 
 from testbed.links import HUB
 from testbed.node import NodeFailure
+from testbed.polling import wait_for
 from testbed.recorder import Background
 from testbed.timings import HANG_SECONDS
 
@@ -93,11 +94,8 @@ def _reset(host: Host, *ends: str) -> None:
 
 def _stall(victim: Host, peers: list[Host], kind: str | None) -> AbstractContextManager[None]:
     """The victim's connections of one kind lose all packets, or else any one does. New connections work."""
-    deadline = time.monotonic() + HANG_SECONDS
-    while not (dialers := victim.connections.established(victim.cluster_port, kind)):
-        if time.monotonic() > deadline:
-            raise NodeFailure(f"{victim.site.host} has no {kind or 'peer'} connection to stall")
-        time.sleep(0.2)
+    what = f"a {kind or 'peer'} connection of {victim.site.host}"
+    dialers = wait_for(what, lambda: victim.connections.established(victim.cluster_port, kind), HANG_SECONDS, pause=0.2)
     # The kernel chooses ports at random.
     chosen = dialers if kind else [min(dialers, key=lambda dialer: dialer[1])]
     matches = [f"ip {end}addr {address} tcp {end}port {port}" for address, port in chosen for end in "sd"]

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from testbed import children
 
+from . import metrics
 from .callers import api
 from .commands import Command
 from .heaps import expect, store
@@ -157,7 +158,7 @@ def wait_backups(node, **fields):
 
 def metric(node, name):
     """The metric raftd_backup_`name`."""
-    return int(node.get("/metrics").text.partition(f"\nraftd_backup_{name} ")[2].split()[0])
+    return metrics.metric(node, f"backup_{name}")
 
 
 def flip_bit(path, offset=None):

@@ -1,8 +1,7 @@
 """etcd's API through the gateway and through Debian's etcdctl."""
 
-from base64 import b64encode
-
 from testbed import manual
+from testbed.etcd_server import to_json
 
 from .commands import output_of
 from .nodes import start
@@ -10,10 +9,7 @@ from .nodes import start
 
 def call(caller, path, **fields):
     """Bytes are sent in Base64."""
-    document = {
-        name: b64encode(value).decode() if isinstance(value, bytes) else value for name, value in fields.items()
-    }
-    return caller.ask("POST", f"/v3/{path}", json=document)
+    return caller.ask("POST", f"/v3/{path}", to_json(fields), {"Content-Type": "application/json"})
 
 
 def etcdctl(*nodes):

@@ -10,6 +10,7 @@ from testbed.client import Answer
 from testbed.ports import LOOPBACK
 
 from .callers import api
+from .metrics import metric
 from .waiting import eventually
 
 MIB = 1 << 20
@@ -66,7 +67,7 @@ def chunk_files(node):
 
 def figure(node, name):
     """The metric raftd_contents_`name`."""
-    return int(node.get("/metrics").text.partition(f"\nraftd_contents_{name} ")[2].split()[0])
+    return metric(node, f"contents_{name}")
 
 
 def wait_holding(size, *nodes):
