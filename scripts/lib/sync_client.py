@@ -1,7 +1,7 @@
 """Usage: scripts/lib/sync_client.py [--check]
 
-Makes the Python client for programs without asyncio of the one with it: clients/python/src/raftd/_sync of _async. With
---check it only tells whether that was forgotten; exit status 1 then.
+Generates the blocking Python client from the asyncio one: NAME.py from the NAME_async.py beside it. With --check it
+only tells whether that was forgotten; exit status 1 then.
 """
 
 import re
@@ -15,21 +15,21 @@ from testbed.running import Arguments, run
 
 CLIENT = REPOSITORY / "clients" / "python" / "src" / "raftd"
 FILES = [
-    "client.py",
-    "connections.py",
-    "follower.py",
-    "heaps.py",
-    "queue.py",
-    "reply.py",
-    "reply_events.py",
-    "session.py",
-    "single_use.py",
-    "streams.py",
-    "tls.py",
-    "transport.py",
-    "watch.py",
-    "worker.py",
-    "writer.py",
+    "_client/api",
+    "_client/session",
+    "_core/streams",
+    "_core/transport",
+    "_heaps/api",
+    "_http/connections",
+    "_http/tls",
+    "_jobs/api",
+    "_jobs/worker",
+    "_leases/single_use",
+    "_logs/follower",
+    "_logs/writer",
+    "_replies/api",
+    "_replies/events",
+    "_watch/api",
 ]
 """The others differ by nature, and are written twice or have no blocking form."""
 
@@ -51,7 +51,7 @@ NAMES = {
     "anext": "next",
     "asyncio": "time",
 }
-HEAD = "# Made of ../_async/{name} by scripts/lib/sync_client.py: edit that.\n\n"
+HEAD = "# Generated from {name} by scripts/lib/sync_client.py: edit that.\n\n"
 
 
 def main() -> int:
@@ -61,7 +61,7 @@ def main() -> int:
     require("lint")
     is_old = False
     for name in FILES:
-        made, present = converted(CLIENT / "_async" / name), CLIENT / "_sync" / name
+        made, present = converted(CLIENT / f"{name}_async.py"), CLIENT / f"{name}.py"
         if present.exists() and present.read_text() == made:
             continue
         is_old = True
@@ -78,8 +78,9 @@ def converted(file: Path) -> str:
     with TemporaryDirectory() as folder:
         source = Path(folder, "_async", file.name)
         source.parent.mkdir()
+        text = re.sub(r"^(from \S+)_async import", r"\1 import", file.read_text(), flags=re.MULTILINE)
         # The one type that has no counterpart.
-        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", file.read_text()).replace("Awaitable, ", ""))
+        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", text).replace("Awaitable, ", ""))
         unasync_files([str(source)], [Rule("/_async/", "/_sync/", NAMES)])
         target = Path(folder, "_sync", file.name)
         target.write_text(HEAD.format(name=file.name) + target.read_text())

@@ -111,7 +111,7 @@ async def _load(backend: Backend, workers: int, seconds: float) -> Sample:
 
 async def _load_uncached(backend: Backend, workers: int, seconds: float) -> Sample:
     """As for a worker that has not seen the conversation before. Only raftd's client has a cache."""
-    with patch("raftd._cache.MAX_BYTES", 0):
+    with patch("raftd._adapters.cache.MAX_BYTES", 0):
         return await _load(backend, workers, seconds)
 
 

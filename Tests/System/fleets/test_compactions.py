@@ -5,7 +5,7 @@ from random import Random
 from signal import SIGKILL
 
 import pytest
-from raftd import _leases
+from raftd._leases import requests as _leases
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
 from .compactions import LOG, STATE, TTL, History, Round, stored_generation

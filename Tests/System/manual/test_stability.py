@@ -2,7 +2,7 @@
 
 import re
 
-from raftd._frameworks import TESTED
+from raftd._adapters.frameworks import TESTED
 from testbed.history import RELEASED, releases
 from testbed.packages import pins
 from testbed.programs import REPOSITORY

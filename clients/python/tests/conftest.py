@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from raftd import AsyncClient, AsyncSession, Client, Session
-from raftd._attempts import LONGEST_TIMEOUT
+from raftd._core.failover import LONGEST_TIMEOUT
 from secured import Closed
 from testbed.cluster import Cluster
 from testbed.node import Node
@@ -24,8 +24,8 @@ LONG_TTL = 600.0
 def patient_clients(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Unless a test is extended, only a timeout or lease TTL that it passes may expire."""
     if request.path.parent == Path(__file__).parent and not request.node.get_closest_marker("extended"):
-        monkeypatch.setattr("raftd._attempts.LOOKUP_SECONDS", LONGEST_TIMEOUT)
-        monkeypatch.setattr("raftd._survey.FIRST_DELAY_SECONDS", inf)
+        monkeypatch.setattr("raftd._core.failover.LOOKUP_SECONDS", LONGEST_TIMEOUT)
+        monkeypatch.setattr("raftd._core.survey.FIRST_DELAY_SECONDS", inf)
         for defaults in (Client.__init__.__kwdefaults__, AsyncClient.__init__.__kwdefaults__):
             assert defaults
             monkeypatch.setitem(defaults, "timeout", LONGEST_TIMEOUT)

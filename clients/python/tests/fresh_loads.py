@@ -10,7 +10,7 @@ from typing import Self
 
 import pytest
 from raftd import AsyncClient
-from raftd._conversations.history import MIN_CACHED_BYTES
+from raftd._adapters.conversations.history import MIN_CACHED_BYTES
 from testbed.links import Link, Network
 from testbed.namespaces import obstacle
 from testbed.programs import Programs

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from framework_replies import PLACES, QUESTION, Framework
 from raftd import AsyncClient, ReplyEnded, ReplyError
-from raftd._operations.reply_queue import QueuedReply
+from raftd._replies.queued import QueuedReply
 from replies import LONG, shown
 
 TURN = [QUESTION, "Checking. ", "Sent."]

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from raftd import AsyncReply, Follower, ReplyEnded, Session, SessionInfo
-from raftd._sse import Parser
+from raftd._http.sse import Parser
 
 LONG = 120
 """Seconds that no test reaches."""

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from raftd import Client
-from raftd._access import Access
+from raftd._core.access import Access
 
 URL = "https://10.0.0.1:8001"
 

@@ -13,7 +13,7 @@ OWN = ["news", "paused", "paused/1", "paused-ads", "replies", "replies/1", "repl
 
 @pytest.mark.parametrize("page_logs", [2, 1000])
 def test_a_programs_own_logs_are_listed_and_kept(node: Node, monkeypatch: pytest.MonkeyPatch, page_logs: int) -> None:
-    monkeypatch.setattr("raftd._sessions.PAGE_LOGS", page_logs)
+    monkeypatch.setattr("raftd._logs.sessions.PAGE_LOGS", page_logs)
     with Client(node.url) as client:
         chat = client.session(str(uuid4()))
         own = [f"{chat.name}/@raftd/{suffix}" for suffix in OWN]

@@ -17,11 +17,11 @@ from raftd import (
     Unauthorized,
     Unavailable,
     WrongAddress,
-    _keys,
 )
-from raftd._attempts import Failure, Reply, Send, attempts
-from raftd._messages import Answer, Call
-from raftd._nodes import Nodes
+from raftd._core.failover import Failure, Reply, Send, attempts
+from raftd._core.nodes import Nodes
+from raftd._http.messages import Answer, Call
+from raftd._kv import keys as _keys
 from servers import VERSION
 from virtual import Clock, carry_out
 

@@ -9,8 +9,8 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient, Client, LeaseLost, Unavailable
-from raftd._attempts import LONGEST_TIMEOUT, Failure, Reply, Send
-from raftd._keys import put
+from raftd._core.failover import LONGEST_TIMEOUT, Failure, Reply, Send
+from raftd._kv.keys import put
 from servers import Request, Response, serving
 from testbed.node import Node
 from virtual import Clock, carry_out

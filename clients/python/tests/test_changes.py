@@ -3,8 +3,8 @@
 from random import Random
 
 from raftd import KeyChange
-from raftd._changes import Changes
-from raftd._events import KEYS
+from raftd._watch.changes import Changes
+from raftd._watch.events import KEYS
 
 STREAM = b"""event: progress
 id: 4.0

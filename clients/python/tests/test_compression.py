@@ -27,7 +27,7 @@ def compressed(response: Response, style: str) -> Response:
 
 @pytest.mark.parametrize("style", ["polite", "nginx", "apache", "empty head"])
 def test_what_is_read_is_right(node: Node, style: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._contents.RANGE_SIZE", 6000)
+    monkeypatch.setattr("raftd._heaps.contents.RANGE_SIZE", 6000)
 
     def respond(request: Request) -> Response:
         response = forward(request, node.url)

@@ -17,14 +17,14 @@ from unittest.mock import Mock as Mocked
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._async.streams import Stream
-from raftd._attempts import Failure, Send
-from raftd._files import Source
-from raftd._messages import Request
-from raftd._network import NetworkError
-from raftd._nodes import Node
-from raftd._sync.streams import Stream as BlockingStream
-from raftd._wire import endpoint_of
+from raftd._base.sources import Source
+from raftd._core.failover import Failure, Send
+from raftd._core.nodes import Node
+from raftd._core.streams import Stream as BlockingStream
+from raftd._core.streams_async import Stream
+from raftd._http.messages import Request
+from raftd._http.network import NetworkError
+from raftd._http.wire import endpoint_of
 from testbed.node import Node as Server
 
 HANG_SECONDS = 50
@@ -211,7 +211,7 @@ def test_an_abandoned_stream_closes_its_connection(mock: Mock) -> None:
 
 
 def test_a_slow_consumer_gets_all_that_precedes_the_eof(mock: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._async.sockets.MAX_BUFFERED_BYTES", 1000)
+    monkeypatch.setattr("raftd._http.sockets_async.MAX_BUFFERED_BYTES", 1000)
     body = LARGE[:1_000_000]
     mock.serve(ok(body))
 

@@ -26,7 +26,7 @@ def client(urls: list[str]) -> Iterator[Client]:
 
 @pytest.fixture
 def short_ranges(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._contents.RANGE_SIZE", 4)
+    monkeypatch.setattr("raftd._heaps.contents.RANGE_SIZE", 4)
 
 
 class Interrupted(BytesIO):

@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient, Client, LeaseHeld, LeaseLost, SessionChanged, Unavailable
-from raftd._conversations import Conversations
+from raftd._adapters.conversations import Conversations
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 from testbed.proxy import HTTPProxy

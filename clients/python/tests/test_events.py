@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 from raftd import Entry, Event, HeapTags, KeyChange, Origin, SessionAppend, SessionDelete, SessionFork, SessionTrim
-from raftd._changes import Changes
-from raftd._events import ALL
+from raftd._watch.changes import Changes
+from raftd._watch.events import ALL
 
 ENTRY = {
     "timestamp": "2026-12-19T04:50:16.790Z",

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 import raftd
 from raftd import AsyncClient, Client, Closure, Session
-from raftd._following import Following
-from raftd._queues import LIMITS, Lane
+from raftd._http.lanes import LIMITS, Lane
+from raftd._logs.following import Following
 from replies import LONG, abandon, data_until
 from servers import Request, Response, forward, serving
 from testbed.cluster import Cluster
@@ -148,7 +148,7 @@ def test_a_watch_of_one_log_continues_a_read(client: Client, log: Session) -> No
 
 @pytest.mark.extended
 def test_a_wait_spans_several_requests(log: Session, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._cluster.LONGEST_WAIT", 0.1)
+    monkeypatch.setattr("raftd._core.cluster.LONGEST_WAIT", 0.1)
     assert data_until(raftd.NotFound, log.follow(wait=0.15)) == []
     take_failure = Following._take_failure
     failures = []
@@ -173,7 +173,7 @@ def test_a_wait_spans_several_requests(log: Session, monkeypatch: pytest.MonkeyP
 
 @pytest.mark.extended
 def test_a_silent_node_is_left(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._sync.streams.SILENCE_SECONDS", 0.5)
+    monkeypatch.setattr("raftd._core.streams.SILENCE_SECONDS", 0.5)
     monkeypatch.setattr(Random, "shuffle", lambda *_: None)
     leader = cluster.wait_leader()
     silent = next(node for node in cluster.nodes if node is not leader)

@@ -56,7 +56,7 @@ def test_an_interrupt_before_the_renewals_start_releases_it(urls: list[str], mon
         def start(self) -> None:
             raise KeyboardInterrupt
 
-    monkeypatch.setattr("raftd._sync.holding.threading", SimpleNamespace(Event=Event, Thread=Interrupted))
+    monkeypatch.setattr("raftd._leases.holding.threading", SimpleNamespace(Event=Event, Thread=Interrupted))
     with Client(*urls) as client:
         with pytest.raises(KeyboardInterrupt), client.lease("unrenewed", ttl=TTL):
             pytest.fail("the body runs")

@@ -8,9 +8,9 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient, AsyncSession
-from raftd._cache import MAX_BYTES, Cache
-from raftd._conversations import Conversations
-from raftd._conversations.history import MIN_CACHED_BYTES, History
+from raftd._adapters.cache import MAX_BYTES, Cache
+from raftd._adapters.conversations import Conversations
+from raftd._adapters.conversations.history import MIN_CACHED_BYTES, History
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 from testbed.proxy import HTTPProxy
@@ -30,7 +30,7 @@ CHANGES: dict[str, Callable[[AsyncSession], Awaitable[object]]] = {
 
 @pytest.mark.parametrize("change", CHANGES)
 def test_it_sees_the_changes_of_others(node: Node, change: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._conversations.history.PAGE_ENTRIES", 10)
+    monkeypatch.setattr("raftd._adapters.conversations.history.PAGE_ENTRIES", 10)
 
     async def main() -> None:
         async with AsyncClient(traffic.url) as client, AsyncClient(node.url) as other:

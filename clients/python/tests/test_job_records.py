@@ -6,8 +6,8 @@ from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
 from raftd import Client
-from raftd._session_writes import MAX_ENTRIES
-from raftd._sessions import RECORDS
+from raftd._logs.sessions import RECORDS
+from raftd._logs.writes import MAX_ENTRIES
 from testbed.node import Node
 
 

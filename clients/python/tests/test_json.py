@@ -5,7 +5,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from raftd import _json
+from raftd._base import json as _json
 from transcripts import nested
 
 

@@ -1,10 +1,11 @@
 """How long a lease lasts by its holder's clock, which is a number here."""
 
 import pytest
-from raftd import Conflict, Exists, Lease, LeaseLost, _keys
-from raftd._errors import RaftdError
-from raftd._messages import Answer
-from raftd._transactions import transaction
+from raftd import Conflict, Exists, Lease, LeaseLost
+from raftd._base.errors import RaftdError
+from raftd._http.messages import Answer
+from raftd._kv import keys as _keys
+from raftd._kv.transactions import transaction
 from virtual import Clock
 
 TTL = 15.0

@@ -10,7 +10,8 @@ from queue import SimpleQueue
 from random import Random
 
 import pytest
-from raftd import AsyncClient, Client, Conflict, Holder, Lease, LeaseHeld, LeaseLost, Put, _leases
+from raftd import AsyncClient, Client, Conflict, Holder, Lease, LeaseHeld, LeaseLost, Put
+from raftd._leases import requests as _leases
 from testbed.cluster import Cluster
 from testbed.programs import Programs
 from virtual import skipping

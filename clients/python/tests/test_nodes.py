@@ -4,7 +4,7 @@ from math import inf
 from random import Random
 
 import pytest
-from raftd._nodes import LONGEST_PAUSE_SECONDS, Nodes
+from raftd._core.nodes import LONGEST_PAUSE_SECONDS, Nodes
 
 URLS = ("one", "two", "three")
 

@@ -9,8 +9,8 @@ from threading import Event
 
 import pytest
 from raftd import AsyncClient, Client, Conflict, Lease, Unavailable
-from raftd._pool import Pool
-from raftd._queues import LIMITS, Lane, Queue
+from raftd._http.lanes import LIMITS, Lane, Queue
+from raftd._http.pool import Pool
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 from testbed.ports import free_ports
@@ -178,7 +178,7 @@ def test_a_dead_cluster_fails_the_whole_queue(monkeypatch: pytest.MonkeyPatch) -
     """Time stands still while the calls arrive, and the first failed attempt takes the whole timeout."""
     clock = Clock()
     start = clock.now
-    monkeypatch.setattr("raftd._pool.now", clock)
+    monkeypatch.setattr("raftd._http.pool.now", clock)
 
     async def put_all() -> list[int | BaseException]:
         async with AsyncClient(f"http://127.0.0.1:{free_ports(1)[0]}", timeout=50) as client:

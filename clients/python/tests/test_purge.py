@@ -7,10 +7,11 @@ from uuid import uuid4
 
 import pytest
 import raftd
-from raftd import Client, _cluster
-from raftd._attempts import Send
-from raftd._messages import Answer
-from raftd._purge import purge
+from raftd import Client
+from raftd._client.purge import purge
+from raftd._core import cluster as _cluster
+from raftd._core.failover import Send
+from raftd._http.messages import Answer
 from servers import VERSION
 from testbed.cluster import Cluster
 from testbed.node import Node

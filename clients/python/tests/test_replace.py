@@ -69,7 +69,7 @@ def interfering(node: Node, action: Callable[[str], object]) -> Iterator[tuple[s
 
 @pytest.fixture(autouse=True)
 def patient_discards(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftd._stages.DISCARD_SECONDS", 50)
+    monkeypatch.setattr("raftd._logs.stages.DISCARD_SECONDS", 50)
 
 
 @pytest.mark.parametrize("start", [0, 2, 3, 9])

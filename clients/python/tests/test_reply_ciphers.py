@@ -6,8 +6,8 @@ from base64 import b64decode, b64encode
 import pytest
 from javascript_actor import javascript
 from raftd import AsyncClient
-from raftd._conversations.conversations import Conversations
-from raftd._conversations.run import framework_run
+from raftd._adapters.conversations.conversations import Conversations
+from raftd._adapters.conversations.run import framework_run
 from replies import LONG, shown
 from test_reply_pending import Chat, asynchronous
 from test_reply_waiting import IN_JAVASCRIPT

@@ -9,8 +9,8 @@ import pytest
 from generated_decisions import Application, check_decisions
 from generated_replies import QUESTION
 from javascript_actor import javascript
-from raftd._conversations.conversations import Conversations
-from raftd._conversations.run import framework_run
+from raftd._adapters.conversations.conversations import Conversations
+from raftd._adapters.conversations.run import framework_run
 from test_reply_waiting import IN_JAVASCRIPT
 
 

@@ -3,8 +3,8 @@
 from collections import Counter
 from itertools import count, pairwise
 
-from raftd._conversations.output import Output
-from raftd._pending import merged, unstored_text
+from raftd._adapters.conversations.output import Output
+from raftd._replies.pending import merged, unstored_text
 
 ROUNDS = 1000
 

@@ -8,9 +8,9 @@ from uuid import uuid4
 import pytest
 from javascript_actor import EVENTS, javascript
 from raftd import AsyncClient, Conflict, InvalidRequest, LeaseLost, ReplyEnded
-from raftd._conversations.conversations import Conversations
-from raftd._conversations.run import framework_run
-from raftd._pending import Pending
+from raftd._adapters.conversations.conversations import Conversations
+from raftd._adapters.conversations.run import framework_run
+from raftd._replies.pending import Pending
 from replies import LONG, shown
 from testbed.cluster import Cluster
 
@@ -218,7 +218,7 @@ async def test_a_decision_completes_one_reply(url):
 
 @asynchronous
 async def test_a_decision_supersedes_no_question(url, monkeypatch):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
 
     async def ask_later(requests):
         for _ in range(requests):
@@ -242,7 +242,7 @@ async def test_a_decision_supersedes_no_question(url, monkeypatch):
 @pytest.mark.parametrize("source", ["the job", "a handler of 0.9"])
 @asynchronous
 async def test_any_delivered_question_withdraws_a_decision(url, monkeypatch, source):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with AsyncClient(url) as client:
         chat = Chat(client)
         await chat.reply("a").start(append=[] if source == "the job" else ["a?"])
@@ -256,7 +256,7 @@ async def test_any_delivered_question_withdraws_a_decision(url, monkeypatch, sou
 
 @asynchronous
 async def test_a_question_whose_job_is_queued_withdraws_a_decision(url, monkeypatch):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with AsyncClient(url) as client:
         chat = Chat(client)
         await chat.reply("a").start()
@@ -270,7 +270,7 @@ async def test_a_question_whose_job_is_queued_withdraws_a_decision(url, monkeypa
 @pytest.mark.parametrize("open_reply", ["decides", "has paused", "unknown"])
 @asynchronous
 async def test_a_decision_waits_for_an_open_reply_or_raises(url, monkeypatch, open_reply):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0)
 
     async def click(id):
         await chat.job((await chat.replies.resume(id, wait=LONG)).id)

@@ -10,8 +10,9 @@ from uuid import uuid4
 
 import pytest
 from javascript_actor import EVENTS, javascript
-from raftd import AsyncClient, Client, InvalidRequest, Message, ReplyEnded, _json
-from raftd._sse import Parser
+from raftd import AsyncClient, Client, InvalidRequest, Message, ReplyEnded
+from raftd._base import json as _json
+from raftd._http.sse import Parser
 from testbed.cluster import Cluster
 
 LIMIT = 256 << 10

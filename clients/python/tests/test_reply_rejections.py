@@ -9,9 +9,9 @@ from uuid import uuid4
 import pytest
 from javascript_actor import javascript
 from raftd import AsyncClient, Client, InvalidRequest, Message, Put, RaftdError, SessionChanged
-from raftd._lease import claim_for
-from raftd._leases import Terms, acquire
-from raftd._session_writes import Write
+from raftd._core.claims import claim_for
+from raftd._leases.requests import Terms, acquire
+from raftd._logs.writes import Write
 from replies import stored
 from servers import forward, serving
 from testbed.cluster import Cluster

@@ -5,8 +5,8 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient
-from raftd._conversations.output import MAX_PIECE_CHARACTERS
-from raftd._conversations.run import Structured, framework_run
+from raftd._adapters.conversations.output import MAX_PIECE_CHARACTERS
+from raftd._adapters.conversations.run import Structured, framework_run
 from replies import LONG
 
 CALL = {"type": "tool_call"}

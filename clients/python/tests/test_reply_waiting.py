@@ -7,7 +7,7 @@ import pytest
 from guide import working
 from javascript_actor import javascript
 from raftd import AsyncClient, ReplyInfo
-from raftd._conversations.run import framework_run
+from raftd._adapters.conversations.run import framework_run
 from replies import LONG, shown, status_of
 from test_reply_pending import STEPS, Chat, asynchronous
 

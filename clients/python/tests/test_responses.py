@@ -3,9 +3,9 @@
 import gzip
 
 import pytest
-from raftd._encodings import decoded
-from raftd._network import NetworkError
-from raftd._responses import MAX_HEAD_BYTES, ResponseParser
+from raftd._http.encodings import decoded
+from raftd._http.network import NetworkError
+from raftd._http.responses import MAX_HEAD_BYTES, ResponseParser
 
 OK = b"HTTP/1.1 200 OK\r\nETag: 1 \r\nEmpty:\r\n"
 SIZED = OK + b"Content-Length: 2\r\n\r\n"

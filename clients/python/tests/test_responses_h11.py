@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 import h11
 import pytest
-from raftd._network import NetworkError
-from raftd._responses import ResponseParser
+from raftd._http.network import NetworkError
+from raftd._http.responses import ResponseParser
 
 OK = b"HTTP/1.1 200 OK\r\n"
 SIZED = OK + b"Content-Length: 2\r\n\r\nab"

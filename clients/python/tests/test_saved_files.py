@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from raftd import Client
-from raftd._access import Access
+from raftd._core.access import Access
 from testbed.programs import Programs
 
 HEADERS = {"Authorization": "Bearer raftd_secret"}

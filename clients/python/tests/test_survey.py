@@ -12,8 +12,8 @@ from types import SimpleNamespace
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._clock import now
-from raftd._survey import FIRST_DELAY_SECONDS, INTERVAL_SECONDS, SAMPLES
+from raftd._base.clock import now
+from raftd._core.survey import FIRST_DELAY_SECONDS, INTERVAL_SECONDS, SAMPLES
 from servers import Request, Response, forward, serving
 from test_forks import in_children
 from testbed.node import Node
@@ -95,11 +95,11 @@ def join_surveys() -> None:
 @pytest.fixture
 def network(node: Node, monkeypatch: pytest.MonkeyPatch) -> Iterator[Network]:
     network = Network()
-    monkeypatch.setattr("raftd._survey._thread", SimpleNamespace(start_new_thread=start_joinable))
-    monkeypatch.setattr("raftd._survey.FIRST_DELAY_SECONDS", FIRST_DELAY_SECONDS)
-    monkeypatch.setattr("raftd._survey.PROBE_SECONDS", HANG_SECONDS)
-    monkeypatch.setattr("raftd._survey.now", network.clock)
-    monkeypatch.setattr("raftd._survey.perf_counter", network.probe_clock)
+    monkeypatch.setattr("raftd._core.survey._thread", SimpleNamespace(start_new_thread=start_joinable))
+    monkeypatch.setattr("raftd._core.survey.FIRST_DELAY_SECONDS", FIRST_DELAY_SECONDS)
+    monkeypatch.setattr("raftd._core.survey.PROBE_SECONDS", HANG_SECONDS)
+    monkeypatch.setattr("raftd._core.survey.now", network.clock)
+    monkeypatch.setattr("raftd._core.survey.perf_counter", network.probe_clock)
     monkeypatch.setattr("random.Random.shuffle", lambda *_: None)
     with ExitStack() as stack:
         for site in network.sites:
@@ -172,8 +172,8 @@ def test_a_probe_in_flight_does_not_keep_a_program_alive(network: Network) -> No
     network.may_respond.clear()
     program = """if True:
         import sys, raftd
-        raftd._survey.FIRST_DELAY_SECONDS = 0
-        raftd._survey.PROBE_SECONDS = 600
+        raftd._core.survey.FIRST_DELAY_SECONDS = 0
+        raftd._core.survey.PROBE_SECONDS = 600
         client = raftd.Client(*sys.argv[1:], timeout=50)
         client.put("key", "value")
         client.get("key")

@@ -11,10 +11,10 @@ from threading import Event, Thread
 
 import pytest
 from raftd import Client, RaftdError, Unavailable, __version__
-from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
-from raftd._contents import Download
-from raftd._deadlines import Deadline
-from raftd._nodes import Nodes
+from raftd._core.failover import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
+from raftd._core.nodes import Nodes
+from raftd._heaps.contents import Download
+from raftd._http.deadlines import Deadline
 from virtual import Clock, carry_out, use_clock
 
 CONTENT = b"twelve bytes"
@@ -71,7 +71,7 @@ def test_bytes_that_move_outlast_the_timeout(client: Client, monkeypatch: pytest
         HAS_MOVED.set()
 
     monkeypatch.setattr(Deadline, "extend", extend_and_notify)
-    monkeypatch.setattr("raftd._files.PIECE_SIZE", 1)
+    monkeypatch.setattr("raftd._base.sources.PIECE_SIZE", 1)
     use_clock(client, CLOCK, monkeypatch)
     assert client.heaps["slow"].read() == CONTENT
     assert client.heaps["slow"].write(SlowFile(CONTENT)).size == len(CONTENT)

@@ -16,8 +16,8 @@ from uuid import uuid4
 import anyio
 import pytest
 from raftd import AsyncClient, SessionChanged, Unavailable
-from raftd._conversations import Conversations
-from raftd._conversations.history import MIN_CACHED_BYTES
+from raftd._adapters.conversations import Conversations
+from raftd._adapters.conversations.history import MIN_CACHED_BYTES
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 from virtual import hastened
@@ -252,7 +252,7 @@ def test_the_first_renewal_comes_before_the_expiry(
             assert follower.requests.count("renew") == is_short + 1 and pause <= DAY / 2
 
     patched = SimpleNamespace(**vars(asyncio) | {"sleep": sleep})
-    monkeypatch.setattr("raftd._conversations.conversations.asyncio", patched)
+    monkeypatch.setattr("raftd._adapters.conversations.conversations.asyncio", patched)
     run(follower, scenario)
 
 
@@ -363,7 +363,7 @@ def test_a_last_renewal_that_hangs_is_abandoned(
         assert len(limits) == 1 and 0 < limits[0] <= 600 / 2
 
     patched = SimpleNamespace(**vars(asyncio) | {"timeout": timeout})
-    monkeypatch.setattr("raftd._conversations.conversations.asyncio", patched)
+    monkeypatch.setattr("raftd._adapters.conversations.conversations.asyncio", patched)
     try:
         run(follower, scenario)
     finally:

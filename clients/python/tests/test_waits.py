@@ -5,11 +5,11 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from raftd import Holder, LeaseHeld
-from raftd._attempts import Failure, Reply, Send
-from raftd._cluster import Cluster
-from raftd._leases import Terms
-from raftd._messages import Answer
-from raftd._waits import Asking, next_holder
+from raftd._core.cluster import Cluster
+from raftd._core.failover import Failure, Reply, Send
+from raftd._http.messages import Answer
+from raftd._leases.requests import Terms
+from raftd._leases.waits import Asking, next_holder
 from servers import VERSION
 from virtual import Clock, carry_out
 

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._attempts import LONGEST_TIMEOUT, Attempts, Reply, Send
+from raftd._core.failover import LONGEST_TIMEOUT, Attempts, Reply, Send
 
 T = TypeVar("T")
 C = TypeVar("C", Client, AsyncClient)
@@ -54,7 +54,7 @@ def use_clock(client: Client, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> 
         return time.monotonic() + clock.now
 
     monkeypatch.setattr(client._transport.cluster, "clock", now)
-    monkeypatch.setattr("raftd._deadlines.time", SimpleNamespace(monotonic=now))
+    monkeypatch.setattr("raftd._http.deadlines.time", SimpleNamespace(monotonic=now))
 
 
 def ignoring_stalls(client: C) -> C:

@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from raftd import AsyncClient, Conflict
-from raftd._queues import LIMITS, Lane
+from raftd._http.lanes import LIMITS, Lane
 
 POLL_SECONDS = 0.02
 

@@ -1,19 +1,10 @@
 """The client of raftd, a replicated store for AI agents."""
 
-from ._async.client import AsyncClient
-from ._async.follower import AsyncFollower
-from ._async.heaps import AsyncHeap, AsyncHeaps
-from ._async.queue import AsyncFailedJob, AsyncQueue
-from ._async.replies import AsyncReplies
-from ._async.reply import AsyncReply
-from ._async.session import AsyncSession
-from ._async.watch import AsyncWatch
-from ._async.writer import AsyncWriter
-from ._contents import Contents, HeapInfo, ListedHeap
-from ._conversations.user import ConversationInfo, ConversationPage, MatchPage, UserData
-from ._copying.report import CopyIncomplete, CopyReport
-from ._copying.run import copy_conversations
-from ._errors import (
+from ._adapters.conversations.user import ConversationInfo, ConversationPage, MatchPage, UserData
+from ._adapters.copying.report import CopyIncomplete, CopyReport
+from ._adapters.copying.run import copy_conversations
+from ._adapters.replies import AsyncReplies
+from ._base.errors import (
     Compacted,
     Conflict,
     Forbidden,
@@ -39,7 +30,51 @@ from ._errors import (
     WriterLost,
     WrongAddress,
 )
-from ._events import (
+from ._client.api import Client
+from ._client.api_async import AsyncClient
+from ._client.purge import PurgeIncomplete, PurgeMember
+from ._client.session import Session
+from ._client.session_async import AsyncSession
+from ._core.claims import Claim, Lease
+from ._heaps.api import Heap, Heaps
+from ._heaps.api_async import AsyncHeap, AsyncHeaps
+from ._heaps.contents import Contents, HeapInfo, ListedHeap
+from ._heaps.tags import TaggedHeap
+from ._jobs.api import FailedJob, Queue
+from ._jobs.api_async import AsyncFailedJob, AsyncQueue
+from ._jobs.job import Job, QueueStats
+from ._kv.keys import KeyValue
+from ._kv.transactions import (
+    Condition,
+    Delete,
+    Exists,
+    Get,
+    Missing,
+    Operation,
+    Put,
+    RevisionIs,
+    TransactionResult,
+    ValueIs,
+)
+from ._leases.requests import Holder
+from ._local.cluster import AsyncLocalCluster, LocalCluster, local
+from ._logs.follower import Follower
+from ._logs.follower_async import AsyncFollower
+from ._logs.following import FollowedEntry
+from ._logs.search import Match
+from ._logs.sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
+from ._logs.views import SessionContents
+from ._logs.writer import Writer
+from ._logs.writer_async import AsyncWriter
+from ._logs.writes import Message, WriteResult
+from ._replies.api import Reply
+from ._replies.api_async import AsyncReply
+from ._replies.job_keys import NewJob
+from ._replies.layout import ReplyInfo
+from ._version import __version__
+from ._watch.api import Watch
+from ._watch.api_async import AsyncWatch
+from ._watch.events import (
     Event,
     HeapDelete,
     HeapTags,
@@ -53,41 +88,6 @@ from ._events import (
     SessionTruncate,
     SessionUpdate,
 )
-from ._following import FollowedEntry
-from ._heaps import TaggedHeap
-from ._jobs.job import Job, QueueStats
-from ._jobs.layout import NewJob
-from ._keys import KeyValue
-from ._lease import Claim, Lease
-from ._leases import Holder
-from ._local.cluster import AsyncLocalCluster, LocalCluster, local
-from ._purge import PurgeIncomplete, PurgeMember
-from ._replies import ReplyInfo
-from ._search import Match
-from ._session_views import SessionContents
-from ._session_writes import Message, WriteResult
-from ._sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
-from ._sync.client import Client
-from ._sync.follower import Follower
-from ._sync.heaps import Heap, Heaps
-from ._sync.queue import FailedJob, Queue
-from ._sync.reply import Reply
-from ._sync.session import Session
-from ._sync.watch import Watch
-from ._sync.writer import Writer
-from ._transactions import (
-    Condition,
-    Delete,
-    Exists,
-    Get,
-    Missing,
-    Operation,
-    Put,
-    RevisionIs,
-    TransactionResult,
-    ValueIs,
-)
-from ._version import __version__
 
 __all__ = [
     "__version__",

@@ -10,7 +10,7 @@ from generated_decisions import Application
 from generated_replies import QUESTION, World
 from guide import framework_example
 from raftd import claude_agent, google_adk, openai_agents
-from raftd._replies import INTERRUPTED
+from raftd._replies.layout import INTERRUPTED
 from replies import shown
 
 from .generated_adk import AdkChat, subject

@@ -198,7 +198,7 @@ async def test_a_confirmation_outlasts_a_question_that_the_job_was_given(node):
 
 @in_loop
 async def test_a_running_question_that_the_job_was_given_withdraws_a_click(node, monkeypatch):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with chat_with(node, agent(STALL)) as chat:
         job = await chat.stalled_job(await chat.start(), message="Where is my parcel?")
         assert await chat.service.replies(**CHAT).resume("call") is None

@@ -245,7 +245,7 @@ def test_a_decision_supersedes_a_dead_job_that_has_asked_for_it(node, monkeypatc
         await shop.approve_all()
         assert shop.mails == 1
 
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     with_node(node, test)
 
 
@@ -260,7 +260,7 @@ def test_a_pending_call_is_not_reported_as_decided_during_another_reply(node, mo
         await shop.approve_all()
         assert shop.mails == 1
 
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     with_node(node, test)
 
 
@@ -272,7 +272,7 @@ def test_resume_does_not_take_a_queued_decision_for_a_question(node, monkeypatch
         with pytest.raises(Conflict, match="is still open"):
             await shop.replies.resume("c0", wait=0.01)
 
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     with_node(node, test)
 
 
@@ -285,7 +285,7 @@ def test_a_question_that_the_job_gets_withdraws_a_decision(node, monkeypatch):
         assert await shop.pending() == [] and await shop.replies.resume("c1") is None
         await crash(job)
 
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     with_node(node, test)
 
 

@@ -12,7 +12,7 @@ from langchain_core.runnables.config import var_child_runnable_config
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, interrupt
 from raftd import AsyncClient, Client, LeaseLost
-from raftd import _leases as leases
+from raftd._leases import requests as leases
 from raftd.google_adk import RaftdArtifactService, RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
 from replies import LONG

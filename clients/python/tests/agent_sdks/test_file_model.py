@@ -13,10 +13,10 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient, Conflict, LeaseLost, RaftdError, ReplyEnded, Unavailable
-from raftd._conversations.run import framework_run
-from raftd._leases import release
-from raftd._messages import Answer
-from raftd._refusals import refusal
+from raftd._adapters.conversations.run import framework_run
+from raftd._core.refusals import refusal
+from raftd._http.messages import Answer
+from raftd._leases.requests import release
 from raftd.langgraph import thread_replies
 from replies import LONG
 

@@ -5,7 +5,7 @@ import gc
 
 import pytest
 from raftd import AsyncClient, Forbidden, KeyValue
-from raftd._operations.files import File
+from raftd._adapters.files import File
 from raftd.langgraph import RaftdStore
 
 from .adk import in_loop

@@ -7,7 +7,7 @@ import traceback
 
 import pytest
 from raftd import copy_conversations
-from raftd._copying.journal import Journal
+from raftd._adapters.copying.journal import Journal
 
 from .applications import Adk, Memory, OpenAI, Threads, opened
 

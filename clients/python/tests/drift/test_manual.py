@@ -1,6 +1,6 @@
 """docs/stability.md names the releases that the adapters' errors name."""
 
-from raftd._frameworks import TESTED
+from raftd._adapters.frameworks import TESTED
 from testbed.programs import REPOSITORY
 
 

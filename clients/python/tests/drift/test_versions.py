@@ -10,7 +10,7 @@ import tomllib
 
 import pytest
 from packaging.requirements import Requirement
-from raftd._frameworks import TESTED
+from raftd._adapters.frameworks import TESTED
 from testbed.packages import pins
 from testbed.programs import REPOSITORY
 

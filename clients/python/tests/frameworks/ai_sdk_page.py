@@ -3,7 +3,7 @@
 import json
 
 from pydantic_ai.ui.vercel_ai import response_types
-from raftd._sse import Parser
+from raftd._http.sse import Parser
 
 MODELS = {model.model_fields["type"].default: model for model in response_types.BaseChunk.__subclasses__()}
 MODELS["data-activity"] = response_types.DataChunk

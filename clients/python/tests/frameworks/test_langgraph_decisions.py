@@ -13,7 +13,7 @@ from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, interrupt
 from raftd import AsyncClient, LeaseLost, NotFound, RaftdError
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
-from raftd.langgraph._internals import NO_TASK
+from raftd.langgraph._common.internals import NO_TASK
 from replies import LONG, shown
 
 BEFORE, AFTER = {"interrupt_before": ["pay"]}, {"interrupt_after": ["plan"]}
@@ -173,7 +173,7 @@ async def test_a_rerun_does_not_resume_the_withdrawn_run_of_a_subgraph(node, sav
 @pytest.mark.parametrize(("place", "dies_at"), [*((each, "end") for each in PLACES), ("memory", "call")])
 @in_loop
 async def test_a_rerun_without_the_call_stack_is_right_or_names_the_versions(node, place, dies_at, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._internals.call_stack", list)
+    monkeypatch.setattr("raftd.langgraph._common.internals.call_stack", list)
     async with shop_at(node, place, BEFORE, []) as shop:
         await shop.ask("5")
         await shop.ask("7", dies_at=dies_at)
@@ -325,7 +325,7 @@ async def test_the_interrupt_does_not_wait_for_the_end_of_the_job(node):
 
 @in_loop
 async def test_a_regeneration_withdraws_a_click(node, monkeypatch):
-    monkeypatch.setattr("raftd._async.replies.ENDING_SECONDS", 0.01)
+    monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with shop_at(node, "root", {}, ["5", "5"]) as shop:
         await shop.ask("5")
         [question] = [each async for each in shop.graph.aget_state_history(shop.config, filter={"source": "input"})]

@@ -13,7 +13,7 @@ from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode
 from langgraph.types import Command, interrupt
 from raftd import AsyncClient, LeaseLost
-from raftd._replies import INTERRUPTED, WITHDRAWN
+from raftd._replies.layout import INTERRUPTED, WITHDRAWN
 from raftd.langgraph import stream_reply
 from replies import LONG, shown, status_of
 

@@ -18,7 +18,7 @@ from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.graph.message import push_message
 from langgraph.types import Command, RetryPolicy, interrupt
 from raftd import AsyncClient, LeaseLost
-from raftd._leases import release
+from raftd._leases.requests import release
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
 from replies import LONG, crash, shown, status_of, until_text
 

@@ -10,7 +10,7 @@ from uuid import uuid4
 
 from guide import working
 from raftd import AsyncClient, AsyncQueue, Job
-from raftd._keys import revisions
+from raftd._kv.keys import revisions
 from replies import LONG
 from testbed.node import Node
 

@@ -11,8 +11,8 @@ from framework_replies import Framework
 from generated_retries import check_retries
 from javascript_actor import javascript
 from raftd import AsyncClient, AsyncQueue, AsyncReplies, AsyncReply, Job, ReplyInfo
-from raftd._conversations.conversations import Conversations
-from raftd._conversations.run import framework_run
+from raftd._adapters.conversations.conversations import Conversations
+from raftd._adapters.conversations.run import framework_run
 from replies import LONG, parsed, shown
 from testbed.node import Node
 

@@ -5,8 +5,8 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
-from raftd._attempts import Wait
-from raftd._messages import Answer
+from raftd._core.failover import Wait
+from raftd._http.messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
@@ -43,7 +43,7 @@ def large_values(request):
 @pytest.fixture
 def no_pauses(monkeypatch):
     monkeypatch.setattr("raftd.langgraph._log.committing.Wait", lambda seconds: Wait(0))
-    monkeypatch.setattr("raftd.langgraph._steps.Wait", lambda seconds: Wait(0))
+    monkeypatch.setattr("raftd.langgraph._common.steps.Wait", lambda seconds: Wait(0))
     steps = released("0.11").langgraph._steps
     monkeypatch.setattr(steps, "Wait", lambda seconds, wait=steps.Wait: wait(0))
 

@@ -7,10 +7,10 @@ from types import SimpleNamespace
 from urllib.parse import parse_qsl, unquote
 
 from raftd import AsyncClient, Client, KeyValue
-from raftd._access import Access
-from raftd._messages import Answer, value_members, value_of
-from raftd._refusals import refusal
-from raftd.langgraph._keys import LAYOUT_KEY
+from raftd._core.access import Access
+from raftd._core.refusals import refusal
+from raftd._http.messages import Answer, value_members, value_of
+from raftd.langgraph._common.keys import LAYOUT_KEY
 
 from . import memory_logs
 

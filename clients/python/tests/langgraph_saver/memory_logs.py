@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from urllib.parse import unquote
 
-from raftd._messages import Answer
+from raftd._http.messages import Answer
 
 SESSIONS = "/v1/sessions"
 """Logs are among the entries, under their decoded paths."""

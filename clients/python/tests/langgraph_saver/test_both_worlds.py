@@ -5,8 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from raftd import AsyncClient, Client, WrongAddress
-from raftd._pool import Pool
-from raftd._queues import LIMITS, Lane
+from raftd._http.lanes import LIMITS, Lane
+from raftd._http.pool import Pool
 from raftd.langgraph import RaftdSaver, RaftdStore
 
 from .threads import chain, config, on

@@ -5,7 +5,7 @@ from itertools import product
 
 import pytest
 from raftd import Conflict, NotFound, RaftdError
-from raftd._messages import Answer
+from raftd._http.messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import Cut, FullClient, MemoryClient

@@ -60,7 +60,7 @@ def test_keys_that_are_imported_beside_a_log_are_reported_and_merged(client, old
     for entry in exported:
         client.put(entry.key, entry.value)
     with pytest.MonkeyPatch.context() as patch, pytest.raises(Conflict, match=r"migrate\(\)"):
-        patch.setattr("raftd.langgraph._steps.ATTEMPTS", 2)
+        patch.setattr("raftd.langgraph._common.steps.ATTEMPTS", 2)
         saver.get_tuple(on())
     assert saver.migrate() == 1
     states = [saved.checkpoint["channel_values"].get("log") for saved in saver.list(on())]
@@ -192,7 +192,7 @@ def test_large_values_pass_through_a_real_node(client, random):
 
 
 def test_the_cluster_expires_a_log_that_no_sweeper_reaches(client, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._sweeper.Sweeper.start", lambda _: None)
+    monkeypatch.setattr("raftd.langgraph._common.sweeper.Sweeper.start", lambda _: None)
     saver = RaftdSaver(client, ttl={"default_ttl": 0.001, "sweep_interval_minutes": 0.001})
     with client.watch(session="langgraph/thread") as changes:
         put(saver, config(), "1")

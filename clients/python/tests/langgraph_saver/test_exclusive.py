@@ -190,7 +190,7 @@ def test_a_graph_without_a_saver_runs_agents_with_one_in_parallel():
 
 @pytest.mark.parametrize("is_nested", [False, True])
 def test_a_caller_may_resume_as_soon_as_it_sees_the_interrupt(is_nested, urls, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._background.LONGEST_WAIT_SECONDS", 600)
+    monkeypatch.setattr("raftd.langgraph._saver.background.LONGEST_WAIT_SECONDS", 600)
 
     async def approve():
         async with AsyncClient(*urls, timeout=50) as client:

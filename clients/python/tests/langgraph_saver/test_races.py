@@ -5,7 +5,7 @@ from contextlib import suppress
 
 import pytest
 from raftd import Conflict, NotFound
-from raftd._attempts import Wait
+from raftd._core.failover import Wait
 from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient
@@ -86,7 +86,7 @@ async def copy(saver):
 
 def test_whatever_overtakes_whatever_all_checkpoints_are_whole(random, monkeypatch):
     # A writer migrates in a deletion turn. Only the pauses keep it and a deleter from overtaking each other for ever.
-    monkeypatch.setattr("raftd.langgraph._steps.Wait", Wait)
+    monkeypatch.setattr("raftd.langgraph._common.steps.Wait", Wait)
     race_at_random(thread(), 50, random)
 
 

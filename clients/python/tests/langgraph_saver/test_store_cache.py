@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 from langgraph.store.base import PutOp
 from raftd import AsyncClient, Client, Forbidden, Put, Unavailable
-from raftd._messages import Call, json_request
+from raftd._http.messages import Call, json_request
 from raftd.langgraph import RaftdStore
 from testbed.proxy import HTTPProxy
 

@@ -105,7 +105,7 @@ def test_a_query_lets_other_tasks_run_and_survives_its_cancellation(node, monkey
                 assert (await store.asearch(namespace, query=text))[0].key == str(number)
 
     namespace, store = (uuid4().hex,), None
-    monkeypatch.setattr("raftd.langgraph._steps.monotonic", count().__next__)
+    monkeypatch.setattr("raftd.langgraph._common.steps.monotonic", count().__next__)
     asyncio.run(scenario())
     listing = store._reader._listings.get((b"", f"langgraph/store/{namespace[0]}/"))
     assert len(list(listing.matrix.ranked(matrix.Query(*embed(["tea"]))))) == 30 // matrix.BLOCK_ROWS
@@ -118,7 +118,7 @@ def test_threads_see_their_own_writes(node, monkeypatch):
         assert (found[0].key, found[0].score) == (key, pytest.approx(1))
         assert len({item.key for item in found}) == len(found) == 60
 
-    monkeypatch.setattr("raftd.langgraph._steps.SLICE_SECONDS", 0)
+    monkeypatch.setattr("raftd.langgraph._common.steps.SLICE_SECONDS", 0)
     with Client(node.url, timeout=50) as client, ThreadPoolExecutor(6) as threads:
         fill(store := RaftdStore(client, index=INDEX), 60, namespace := (uuid4().hex,))
         list(threads.map(write_and_query, range(60)))

@@ -1,1 +1,1 @@
-"""The types and decisions of job queues, without I/O."""
+"""Job queues and their workers."""

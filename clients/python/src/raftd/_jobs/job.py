@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 from typing import Any
 
-from .._errors import LeaseLost
-from .._lease import Claim, Lease
+from .._base.errors import LeaseLost
+from .._core.claims import Claim, Lease
 
 
 class JobLease(Lease):

@@ -7,8 +7,8 @@ from contextvars import ContextVar
 from traceback import format_exception_only, walk_tb
 from typing import Any
 
-from .._errors import LeaseLost, ReplyEnded, ReplyError, RetryAfter, Unavailable
-from .._replies import decisive
+from .._base.errors import LeaseLost, ReplyEnded, ReplyError, RetryAfter, Unavailable
+from .._replies.layout import decisive
 
 Outcome = dict[str, Any]
 DONE, RELEASE, STOPPING = ({"result": each} for each in ("done", "release", "stopping"))

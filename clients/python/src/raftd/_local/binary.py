@@ -6,7 +6,7 @@ import sys
 from importlib.util import find_spec
 from pathlib import Path
 
-from .._errors import LocalClusterError
+from .._base.errors import LocalClusterError
 
 
 def find_server() -> Path:

@@ -12,7 +12,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Literal
 
-from .._errors import LocalClusterError
+from .._base.errors import LocalClusterError
 
 PACKET_BYTES = 65536
 

@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Self, TypeVar
 
-from .._async.client import AsyncClient
-from .._errors import LocalClusterError
-from .._sync.client import Client
+from .._base.errors import LocalClusterError
+from .._client.api import Client
+from .._client.api_async import AsyncClient
 from . import probes
 from .binary import find_server
 from .channel import Channel, Status

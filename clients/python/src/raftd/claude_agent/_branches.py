@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .. import SessionChanged
-from .._conversations import Conversation
-from .._session_views import KnownIds
+from .._adapters.conversations import Conversation
+from .._logs.views import KnownIds
 from ._transcript import Entry, continued_id, is_question, linked_entries, parent_of
 
 

@@ -7,7 +7,8 @@ from secrets import token_urlsafe
 
 from claude_agent_sdk import SessionStoreEntry
 
-from .. import Message, _json
+from .. import Message
+from .._base import json as _json
 
 MAX_ID_BYTES = 512
 

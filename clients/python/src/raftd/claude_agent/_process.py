@@ -9,9 +9,9 @@ from typing import Any, cast
 import claude_agent_sdk as claude
 
 from .. import ReplyError
-from .._async.holding import despite_cancellation
-from .._conversations.run import Run
-from .._replies import tool_call, tool_result
+from .._adapters.conversations.run import Run
+from .._leases.holding_async import despite_cancellation
+from .._replies.layout import tool_call, tool_result
 from ._mirror import Mirror
 from ._subagents import Call, report
 from ._transcript import Entry, hidden_prompt

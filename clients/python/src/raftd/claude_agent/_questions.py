@@ -5,7 +5,7 @@ from typing import Any
 
 from claude_agent_sdk import TextBlock, UserMessage
 
-from .._pending import plain_question
+from .._replies.pending import plain_question
 
 
 def question(data: Any) -> dict[str, Any]:

@@ -16,10 +16,10 @@ from claude_agent_sdk import (
 )
 
 from .. import AsyncClient, AsyncReplies, Forbidden, Lease, SessionInfo
-from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData
-from .._conversations.history import History
-from .._session_views import KnownIds
-from .._session_writes import Write
+from .._adapters.conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData
+from .._adapters.conversations.history import History
+from .._logs.views import KnownIds
+from .._logs.writes import Write
 from . import _summaries as summaries
 from . import _transcript as transcript
 from ._branches import Branches

@@ -8,11 +8,11 @@ from typing import Any
 import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
-from .._conversations.output import Item
-from .._conversations.run import Run, ShowResult, Structured, framework_run
-from .._frameworks import unsupported
-from .._pending import Pending, merged
-from .._replies import INTERRUPTED, WITHDRAWN, approval
+from .._adapters.conversations.output import Item
+from .._adapters.conversations.run import Run, ShowResult, Structured, framework_run
+from .._adapters.frameworks import unsupported
+from .._replies.layout import INTERRUPTED, WITHDRAWN, approval
+from .._replies.pending import Pending, merged
 from . import _transcript as transcript
 from ._files import removing_local_copy
 from ._mirror import Mirror

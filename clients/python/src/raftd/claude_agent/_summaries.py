@@ -10,10 +10,10 @@ from typing import Any
 
 from claude_agent_sdk import SessionKey, SessionSummaryEntry, fold_session_summary
 
-from .. import _json
-from .._conversations import Conversation
-from .._session_views import KnownIds
-from .._session_writes import Write
+from .._adapters.conversations import Conversation
+from .._base import json as _json
+from .._logs.views import KnownIds
+from .._logs.writes import Write
 
 PYTHON = "summary"
 TYPESCRIPT = "summary_ts"

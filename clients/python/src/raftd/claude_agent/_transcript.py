@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 from typing import Any
 from uuid import NAMESPACE_URL, uuid4, uuid5
 
-from .._conversations.output import Item
-from .._pending import Pending
-from .._replies import tool_call, tool_result
+from .._adapters.conversations.output import Item
+from .._replies.layout import tool_call, tool_result
+from .._replies.pending import Pending
 from ._questions import as_blocks
 
 Entry = dict[str, Any]

@@ -9,11 +9,11 @@ from google.adk.errors.session_not_found_error import SessionNotFoundError
 from google.adk.events import Event
 from google.adk.sessions import Session
 
-from .._conversations import Conversation, Conversations
-from .._errors import SessionChanged
-from .._operations.steps import Retries
-from .._session_views import KnownIds, View
-from .._session_writes import Message, Write, WriteResult
+from .._adapters.conversations import Conversation, Conversations
+from .._base.errors import SessionChanged
+from .._core.steps import Retries
+from .._logs.views import KnownIds, View
+from .._logs.writes import Message, Write, WriteResult
 from . import _events, _state
 from ._internals import marker_of, set_marker
 from ._limits import with_advice

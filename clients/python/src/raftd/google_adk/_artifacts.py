@@ -14,18 +14,18 @@ from google.adk.platform.time import get_time
 from google.genai.types import Part
 from pydantic_core import to_jsonable_python
 
-from .. import _keys as kv
-from .._async.client import AsyncClient
-from .._cache import Cache
-from .._conversations import Conversations, escaped, unescaped
-from .._errors import Forbidden, Unavailable
-from .._keys import KeyValue
-from .._lease import Lease
-from .._messages import Call, Page
-from .._operations.fence import fencing
-from .._operations.files import KEPT_STEM, PAGE_KEYS, File, Sweep, UploadClosed
-from .._operations.steps import Retries, Steps, T, answer_to, read_pages
-from .._transactions import Put
+from .._adapters.cache import Cache
+from .._adapters.conversations import Conversations, escaped, unescaped
+from .._adapters.fence import fencing
+from .._adapters.files import KEPT_STEM, PAGE_KEYS, File, Sweep, UploadClosed
+from .._base.errors import Forbidden, Unavailable
+from .._client.api_async import AsyncClient
+from .._core.claims import Lease
+from .._core.steps import Retries, Steps, T, answer_to, read_pages
+from .._http.messages import Call, Page
+from .._kv import keys as kv
+from .._kv.keys import KeyValue
+from .._kv.transactions import Put
 from . import _parts, _state
 from ._versions import Version, Versions
 

@@ -18,7 +18,7 @@ from google.adk.tools.agent_tool import AgentTool
 from google.adk.tools.base_tool import BaseTool
 from google.genai.types import Content
 
-from .._frameworks import unsupported
+from .._adapters.frameworks import unsupported
 from ._calls import Source
 from ._recorder import Recorder
 from ._replay import Replay

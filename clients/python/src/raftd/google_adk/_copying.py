@@ -12,10 +12,10 @@ from google.adk.events import Event
 from google.adk.sessions import Session, State
 from google.adk.sessions.base_session_service import GetSessionConfig
 
-from .._copying.journal import Journal
-from .._copying.parts import Part, Parts
-from .._copying.stores import Stores
-from .._digests import digest
+from .._adapters.copying.journal import Journal
+from .._adapters.copying.parts import Part, Parts
+from .._adapters.copying.stores import Stores
+from .._adapters.digests import digest
 
 SHARED = (State.APP_PREFIX, State.USER_PREFIX)
 HELPER = "raftd-copy-helper"

@@ -8,9 +8,9 @@ from google.adk.events import Event
 from google.adk.sessions import Session, State
 from google.adk.sessions.base_session_service import GetSessionConfig
 
-from .._session_views import KnownIds, View
-from .._session_writes import WriteResult
-from .._sessions import SessionInfo, data_of
+from .._logs.sessions import SessionInfo, data_of
+from .._logs.views import KnownIds, View
+from .._logs.writes import WriteResult
 from . import _state
 from ._internals import marker_of
 

@@ -7,9 +7,9 @@ from google.adk.agents import BaseAgent
 from google.adk.events import Event
 from google.genai.types import Content, FunctionCall, FunctionResponse, Part
 
-from .._errors import NotFound
-from .._pending import Pending, merged
-from .._replies import INTERRUPTED
+from .._base.errors import NotFound
+from .._replies.layout import INTERRUPTED
+from .._replies.pending import Pending, merged
 from ._calls import CONFIRMATION, CREDENTIAL, Calls, confirmed_call, parts_of
 from ._internals import always_needs_confirmation
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from .._errors import InvalidRequest
+from .._base.errors import InvalidRequest
 
 ADVICE = (
     "Keep attachments and large values in an artifact service, and only their names in events and state. "

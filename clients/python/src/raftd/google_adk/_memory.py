@@ -13,14 +13,14 @@ from google.adk.memory.memory_entry import MemoryEntry
 from google.adk.sessions import Session
 from google.genai.types import Content
 
-from .. import _session_writes as writes
-from .._async.client import AsyncClient
-from .._conversations import Conversations
-from .._errors import SessionChanged
-from .._operations.fence import Fence
-from .._operations.log import Log
-from .._operations.steps import Retries, Steps, answer_to
-from .._session_writes import Message, Write, WriteResult
+from .._adapters.conversations import Conversations
+from .._adapters.fence import Fence
+from .._base.errors import SessionChanged
+from .._client.api_async import AsyncClient
+from .._core.steps import Retries, Steps, answer_to
+from .._logs import writes
+from .._logs.operations import Log
+from .._logs.writes import Message, Write, WriteResult
 from . import _keywords, _memory_cache, _memory_log, _state
 from ._limits import with_advice
 from ._memory_cache import Copy

@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from .. import _session_views as views
-from .._async.transport import AsyncTransport
-from .._cache import Cache
-from .._conversations.history import FIELDS
-from .._operations.steps import Retries
-from .._session_views import View
-from .._sessions import data_of, is_message
+from .._adapters.cache import Cache
+from .._adapters.conversations.history import FIELDS
+from .._core.steps import Retries
+from .._core.transport_async import AsyncTransport
+from .._logs import views
+from .._logs.sessions import data_of, is_message
+from .._logs.views import View
 from ._memory_log import Record, compact
 
 CACHE_BYTES = 128 * 1024 * 1024

@@ -16,7 +16,7 @@ from typing import Any
 
 from google.adk.events import Event
 
-from .. import _json
+from .._base import json as _json
 
 Record = dict[str, Any]
 Change = tuple[int, list[Record]]

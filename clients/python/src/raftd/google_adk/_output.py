@@ -8,9 +8,9 @@ from google.adk.events import Event
 from google.adk.plugins.base_plugin import BasePlugin
 from google.genai.types import FunctionCall
 
-from .._conversations.output import Activity, Item
-from .._conversations.run import Run, Structured
-from .._replies import approval, tool_call, tool_result
+from .._adapters.conversations.output import Activity, Item
+from .._adapters.conversations.run import Run, Structured
+from .._replies.layout import approval, tool_call, tool_result
 from ._calls import CONFIRMATION, Calls, Source, confirmed_call, parts_of
 
 ERROR_KEYS = ("error", "isError", "is_error")

@@ -5,7 +5,7 @@ from io import BytesIO
 from google.adk.errors.input_validation_error import InputValidationError
 from google.genai.types import Blob, Part
 
-from .._files import Source
+from .._base.sources import Source
 
 REMOVED = Part(inline_data=Blob(mime_type="application/octet-stream", data=b""))
 """The version with which a session's rewind hides an artifact."""

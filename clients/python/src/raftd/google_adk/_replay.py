@@ -12,7 +12,7 @@ from typing import Any
 from google.adk.events import Event
 from google.adk.sessions import Session
 
-from .. import _json
+from .._base import json as _json
 from ._calls import Calls, Source, is_below, is_on_branch_of, parts_of
 
 ABORTED = "INVOCATION_ABORTED"

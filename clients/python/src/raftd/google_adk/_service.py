@@ -15,13 +15,13 @@ from google.adk.platform.uuid import new_uuid
 from google.adk.sessions import BaseSessionService, Session
 from google.adk.sessions.base_session_service import GetSessionConfig, ListSessionsResponse
 
-from .._async.client import AsyncClient
-from .._async.replies import AsyncReplies
-from .._conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
-from .._conversations.history import History
-from .._errors import Forbidden, SessionChanged
-from .._lease import Lease
-from .._operations.fence import fencing
+from .._adapters.conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
+from .._adapters.conversations.history import History
+from .._adapters.fence import fencing
+from .._adapters.replies import AsyncReplies
+from .._base.errors import Forbidden, SessionChanged
+from .._client.api_async import AsyncClient
+from .._core.claims import Lease
 from . import _events, _input, _state
 from ._appender import Appender, not_found
 from ._internals import set_marker

@@ -9,10 +9,10 @@ from google.adk.sessions import State
 from pydantic import ConfigDict
 from pydantic_core import to_jsonable_python
 
-from .. import _json
-from .._conversations import Conversations, Layout, escaped
-from .._operations.files import Files
-from .._transactions import Put
+from .._adapters.conversations import Conversations, Layout, escaped
+from .._adapters.files import Files
+from .._base import json as _json
+from .._kv.transactions import Put
 
 UPDATE_TIME = State.TEMP_PREFIX + "last_update_time"
 """In the state of a log. ADK never stores a name with this prefix, so it collides with none."""

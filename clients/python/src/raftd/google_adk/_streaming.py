@@ -14,10 +14,10 @@ from google.adk.sessions.base_session_service import GetSessionConfig
 from google.genai.types import Content
 
 from .. import AsyncReply
-from .._conversations import Conversation
-from .._conversations.run import Run, ShowResult, framework_run
-from .._frameworks import unsupported
-from .._pending import Pending
+from .._adapters.conversations import Conversation
+from .._adapters.conversations.run import Run, ShowResult, framework_run
+from .._adapters.frameworks import unsupported
+from .._replies.pending import Pending
 from . import _input
 from ._appender import not_found
 from ._output import Stream, Transcript

@@ -3,7 +3,7 @@
 from pathlib import Path
 from urllib.parse import parse_qsl
 
-from .._async.client import AsyncClient
+from .._client.api_async import AsyncClient
 from ._artifacts import RaftdArtifactService
 from ._memory import RaftdMemoryService
 from ._service import RaftdSessionService

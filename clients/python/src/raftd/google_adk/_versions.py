@@ -5,12 +5,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from .. import _keys as kv
-from .._errors import RaftdError
-from .._keys import KeyValue
-from .._operations.files import PAGE_KEYS, VERSION, File, Files, UploadClosed
-from .._operations.steps import Retries, Steps, answer_to, read_pages
-from .._transactions import Condition, Delete, Missing, Put, RevisionIs
+from .._adapters.files import PAGE_KEYS, VERSION, File, Files, UploadClosed
+from .._base.errors import RaftdError
+from .._core.steps import Retries, Steps, answer_to, read_pages
+from .._kv import keys as kv
+from .._kv.keys import KeyValue
+from .._kv.transactions import Condition, Delete, Missing, Put, RevisionIs
 
 LAST_NUMBER = 10**10 - 1
 DELETED_TOGETHER = 64

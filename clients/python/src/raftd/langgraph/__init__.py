@@ -8,11 +8,11 @@ try:
 except ImportError as error:
     raise ImportError("raftd.langgraph needs LangGraph: pip install 'raftd[langgraph]'") from error
 
-from .._frameworks import check_minimums
-from ._saver import AsyncRaftdSaver, RaftdSaver
+from .._adapters.frameworks import check_minimums
+from ._replies.streaming import stream_reply, thread_replies
+from ._saver.saver import AsyncRaftdSaver, RaftdSaver
+from ._saver.user import PendingInterrupt, UserThreads
 from ._store.store import RaftdStore
-from ._streaming import stream_reply, thread_replies
-from ._user import PendingInterrupt, UserThreads
 
 check_minimums("langgraph", {"langgraph": (1, 3), "langgraph-checkpoint": (4, 4), "pydantic": (2, 10)})
 

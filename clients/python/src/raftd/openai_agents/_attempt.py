@@ -21,12 +21,12 @@ from agents import (
 )
 
 from .. import InvalidRequest, RaftdError, ReplyError
-from .._async.holding import despite_cancellation
-from .._conversations.output import Item
-from .._conversations.run import Run
-from .._frameworks import unsupported
-from .._pending import Pending
-from .._stages import is_too_large
+from .._adapters.conversations.output import Item
+from .._adapters.conversations.run import Run
+from .._adapters.frameworks import unsupported
+from .._leases.holding_async import despite_cancellation
+from .._logs.stages import is_too_large
+from .._replies.pending import Pending
 from . import _internals as internals
 from . import _paused as paused
 from . import _state as states

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from .._conversations.conversation import Head
+from .._adapters.conversations.conversation import Head
 
 ALL_ITEMS = 2**31 - 1
 """The limit with which the SDK reads a whole history. Without one, a session would apply that of its settings."""

@@ -5,7 +5,7 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
-from .._replies import INTERRUPTED
+from .._replies.layout import INTERRUPTED
 from ._items import after_question, open_calls
 from ._records import Store
 

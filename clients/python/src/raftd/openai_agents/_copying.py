@@ -4,10 +4,10 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any, NoReturn
 
-from .._conversations import Conversation
-from .._copying.parts import Part, Parts
-from .._copying.stores import Stores
-from .._digests import digest
+from .._adapters.conversations import Conversation
+from .._adapters.copying.parts import Part, Parts
+from .._adapters.copying.stores import Stores
+from .._adapters.digests import digest
 from ._basis import ALL_ITEMS
 from ._session import RaftdSession
 

@@ -10,14 +10,14 @@ from typing import Any
 from agents import RunState, UserError
 
 from .. import AsyncReply, Delete, NotFound, Put, SessionChanged
-from .._arguments import check, list_of
-from .._ciphers import ENCRYPTED, Cipher, missing_cipher, seal_piece, unseal_piece
-from .._jobs.layout import NewJob, check_job
-from .._messages import new_key
-from .._operations.steps import Retries
-from .._pending import DECISIONS, waiting_id
-from .._replies import initial_state, pointer_of
-from .._session_writes import Write
+from .._core.arguments import check, list_of
+from .._core.steps import Retries
+from .._http.messages import new_key
+from .._logs.writes import Write
+from .._replies.ciphers import ENCRYPTED, Cipher, missing_cipher, seal_piece, unseal_piece
+from .._replies.job_keys import NewJob, check_job
+from .._replies.layout import initial_state, pointer_of
+from .._replies.pending import DECISIONS, waiting_id
 from . import _paused as paused
 from ._session import RaftdSession
 

@@ -6,8 +6,8 @@ from typing import Any
 
 from agents import Agent, RunResultStreaming
 
-from .._conversations.output import Item
-from .._conversations.run import Run
+from .._adapters.conversations.output import Item
+from .._adapters.conversations.run import Run
 from ._state import setting
 
 NOTE = "is_guarded"

@@ -7,7 +7,7 @@ from typing import Any
 import agents
 from agents.memory import OpenAIResponsesCompactionSession, SessionABC
 
-from .._frameworks import call_stack, module_of, unsupported
+from .._adapters.frameworks import call_stack, module_of, unsupported
 
 PACKAGE = "openai-agents"
 ENCRYPTION = "agents.extensions.memory.encrypt_session"

@@ -8,9 +8,9 @@ from typing import Any
 from pydantic import BaseModel
 from pydantic_core import to_json
 
-from .._conversations.output import Item
-from .._pending import plain_question
-from .._replies import tool_call, tool_result
+from .._adapters.conversations.output import Item
+from .._replies.layout import tool_call, tool_result
+from .._replies.pending import plain_question
 
 ROLES = ("user", "system", "developer", "assistant")
 FIELDS = {"role", "content", "type", "id", "status", "phase"}

@@ -6,9 +6,9 @@ from typing import Any
 from agents import Agent, ItemHelpers, RunResultStreaming
 
 from .. import AsyncReply, ReplyError
-from .._conversations.run import Run, Structured
-from .._pending import Pending, merged
-from .._replies import approval
+from .._adapters.conversations.run import Run, Structured
+from .._replies.layout import approval
+from .._replies.pending import Pending, merged
 from . import _decisions as deciding
 from . import _paused as paused
 from . import _state as states

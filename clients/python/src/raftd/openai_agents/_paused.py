@@ -10,13 +10,13 @@ from typing import Any
 from agents import Agent, RunState
 
 from .. import AsyncClient, AsyncSession, Message
-from .. import _sessions as sessions
-from .._ciphers import Cipher
-from .._conversations import escaped, unescaped
-from .._pending import has_question
-from .._replies import pointer_log
-from .._session_views import page_of
-from .._session_writes import Write, changed
+from .._adapters.conversations import escaped, unescaped
+from .._logs import sessions
+from .._logs.views import page_of
+from .._logs.writes import Write, changed
+from .._replies.ciphers import Cipher
+from .._replies.layout import pointer_log
+from .._replies.pending import has_question
 from ._items import is_encrypted
 from ._session import RaftdSession
 

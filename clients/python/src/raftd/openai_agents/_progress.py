@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from .._conversations.output import Item
+from .._adapters.conversations.output import Item
 from ._items import after_question, public
 from ._paused import approvals_of
 from ._records import Store

@@ -8,10 +8,10 @@ from typing import Any
 from agents.memory import OpenAIResponsesCompactionSession, Session
 
 from .. import AsyncSession, LogClosed, Message, SessionInfo
-from .._async.holding import despite_cancellation
-from .._ciphers import Cipher
-from .._replies import log_name
-from .._session_writes import Write, changed
+from .._leases.holding_async import despite_cancellation
+from .._logs.writes import Write, changed
+from .._replies.ciphers import Cipher
+from .._replies.layout import log_name
 from ._paused import pieces_of
 from ._session import RaftdSession
 

@@ -18,12 +18,20 @@ from agents.memory import (
 )
 
 from .. import AsyncClient, AsyncReplies, Lease, Message, SessionChanged
-from .._ciphers import Cipher
-from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
-from .._conversations.conversation import Checkpoint
-from .._lease import Claim
-from .._session_writes import changed
-from .._sessions import Entry, data_of, is_message
+from .._adapters.conversations import (
+    Conversation,
+    Conversations,
+    GuardedAdapter,
+    Layout,
+    LeaseSource,
+    UserData,
+    escaped,
+)
+from .._adapters.conversations.conversation import Checkpoint
+from .._core.claims import Claim
+from .._logs.sessions import Entry, data_of, is_message
+from .._logs.writes import changed
+from .._replies.ciphers import Cipher
 from . import _internals as internals
 from ._basis import Basis
 from ._items import is_encrypted, orphans, question

@@ -10,7 +10,7 @@ from agents import Agent, Handoff, RunContextWrapper, RunResultStreaming, RunSta
 from agents.run import DEFAULT_MAX_TURNS
 
 from .. import NotFound
-from .._frameworks import unsupported
+from .._adapters.frameworks import unsupported
 from . import _internals as internals
 from ._items import as_dict
 from ._progress import Progress

@@ -8,8 +8,8 @@ from agents import Agent, RunResultStreaming, TResponseInputItem
 from agents.memory import Session
 
 from .. import AsyncReply
-from .._arguments import check
-from .._conversations.run import Run, ShowResult, framework_run
+from .._adapters.conversations.run import Run, ShowResult, framework_run
+from .._core.arguments import check
 from ._decisions import checked
 from ._items import is_encrypted
 from ._job import Job

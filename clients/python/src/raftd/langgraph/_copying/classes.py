@@ -6,7 +6,7 @@ from contextvars import ContextVar
 from importlib import import_module
 from typing import Any
 
-from .._internals import watch_classes
+from .._common.internals import watch_classes
 
 _seen: ContextVar[set[tuple[str, str, str]]] = ContextVar("raftd_classes")
 

@@ -5,10 +5,10 @@ from typing import Any
 
 from langgraph.store.base import GetOp, ListNamespacesOp, PutOp, SearchOp
 
-from ..._copying.parts import Part, Parts
-from ..._copying.stores import Stores, call
-from ..._digests import digest
-from .._steps import read_revisions
+from ..._adapters.copying.parts import Part, Parts
+from ..._adapters.copying.stores import Stores, call
+from ..._adapters.digests import digest
+from .._common.steps import read_revisions
 from .._store.items import Namespace, namespace_prefix, place_of
 from .._store.store import RaftdStore
 

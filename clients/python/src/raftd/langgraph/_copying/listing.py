@@ -9,10 +9,10 @@ from typing import Any
 from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import CheckpointTuple, empty_checkpoint
 
-from ..._copying.stores import in_thread
-from .._listing import threads_in_logs
-from .._migration import threads_on_keys
-from .._saver import RaftdSaver
+from ..._adapters.copying.stores import in_thread
+from .._legacy_keys.migration import threads_on_keys
+from .._saver.listing import threads_in_logs
+from .._saver.saver import RaftdSaver
 
 UNSTREAMED = {"PostgresSaver", "AsyncPostgresSaver"}
 """They fetch a whole listing at once, so they are paged. Others stream it, and may not sort it by id as pages need."""

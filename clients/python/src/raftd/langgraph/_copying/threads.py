@@ -9,13 +9,13 @@ from typing import Any
 from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import WRITES_IDX_MAP, CheckpointTuple
 
-from ..._copying.parts import Part, Parts
-from ..._copying.stores import Stores, call
-from ..._digests import digest
-from .._exclusive import COMPLETED, conflict
-from .._internals import is_snapshot
-from .._keys import Address
-from .._saver import RaftdSaver
+from ..._adapters.copying.parts import Part, Parts
+from ..._adapters.copying.stores import Stores, call
+from ..._adapters.digests import digest
+from .._common.exclusive import COMPLETED, conflict
+from .._common.internals import is_snapshot
+from .._common.keys import Address
+from .._saver.saver import RaftdSaver
 from .classes import requiring_classes
 from .listing import scan, thread_ids
 

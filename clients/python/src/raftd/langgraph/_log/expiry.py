@@ -4,10 +4,10 @@ from contextlib import suppress
 from random import SystemRandom
 
 from ... import Delete, RevisionIs, SessionChanged
-from ... import _session_writes as writes
-from .. import _keys as keys
-from .._capacity import refresh_unless_full
-from .._steps import Change, Steps, answer_to, attempt, scan
+from ..._logs import writes
+from .._common import keys
+from .._common.capacity import refresh_unless_full
+from .._common.steps import Change, Steps, answer_to, attempt, scan
 from .committing import Expiry, commit, expiring
 from .ownership import thread_info
 from .rewriting import delete_keys

@@ -4,11 +4,11 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 
 from ... import Delete, RevisionIs, SessionChanged
-from ... import _session_writes as writes
-from ..._session_writes import Write
-from .. import _keys as keys
-from .._keyed.pruning import rebuilt_channels
-from .._steps import Change, Overtaken, Steps, answer_to, apply, attempt, batches, read, read_revisions
+from ..._logs import writes
+from ..._logs.writes import Write
+from .._common import keys
+from .._common.steps import Change, Overtaken, Steps, answer_to, apply, attempt, batches, read, read_revisions
+from .._legacy_keys.pruning import rebuilt_channels
 from .appending import Appender, Draft
 from .codec import Codec
 from .committing import LOSSES_BEFORE_PAUSE, commit

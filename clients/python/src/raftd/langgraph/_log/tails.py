@@ -15,11 +15,11 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ... import RaftdError
-from ... import _session_views as views
-from ..._cache import Cache
-from ..._sessions import data_of
-from .. import _keys as keys
-from .._steps import LARGEST_PAGE, Overtaken, Steps, answer_to
+from ..._adapters.cache import Cache
+from ..._logs import views
+from ..._logs.sessions import data_of
+from .._common import keys
+from .._common.steps import LARGEST_PAGE, Overtaken, Steps, answer_to
 from .entries import Entry
 from .fetched import Fetched
 from .ownership import is_thread

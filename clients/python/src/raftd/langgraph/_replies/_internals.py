@@ -7,7 +7,7 @@ from langchain_core.messages import ToolMessage
 from langchain_core.tools import BaseTool
 from langgraph.types import Command
 
-from ..._frameworks import call_stack
+from ..._adapters.frameworks import call_stack
 
 
 def stores_its_model(node: Any) -> bool:

@@ -5,9 +5,9 @@ from typing import Any, NamedTuple
 
 from langchain_core.messages import AIMessage, BaseMessage, ToolMessage
 
-from ..._conversations.output import Activity, Item
-from ..._conversations.run import Run, Structured
-from ..._replies import tool_call
+from ..._adapters.conversations.output import Activity, Item
+from ..._adapters.conversations.run import Run, Structured
+from ..._replies.layout import tool_call
 from . import messages, nodes
 from .events import Event
 

@@ -8,9 +8,9 @@ from typing import Any, TypedDict
 from langgraph.checkpoint.base import CheckpointTuple
 from langgraph.checkpoint.serde.types import INTERRUPT, RESUME
 
-from ..._conversations.run import Run
-from ..._frameworks import unsupported
-from .._internals import NO_TASK
+from ..._adapters.conversations.run import Run
+from ..._adapters.frameworks import unsupported
+from .._common.internals import NO_TASK
 
 INTERRUPT_ID = re.compile(r"[0-9a-f]{32}(-\d+)?")
 """Replies that ran on LangGraph before 1.2.20 have shown the later interrupts of a task as `ID-1`, `ID-2`."""

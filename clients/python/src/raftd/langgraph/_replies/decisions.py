@@ -9,8 +9,8 @@ from typing import Any
 
 from langgraph.checkpoint.base import CheckpointTuple
 
-from ..._conversations.output import Activity
-from ..._conversations.run import Run
+from ..._adapters.conversations.output import Activity
+from ..._adapters.conversations.run import Run
 from .guard import REPLY
 from .history import History, Lineage, parent_of
 from .ledger import REJECTIONS, Ledger

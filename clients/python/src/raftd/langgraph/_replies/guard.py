@@ -18,10 +18,10 @@ from langgraph.errors import GraphInterrupt
 from langgraph.pregel import Pregel
 
 from ... import Lease
-from ..._cluster import Cluster
-from ..._frameworks import unsupported
-from .._internals import NO_TASK, PARENTS, RESUMING, calling_graph, stop_resuming
-from .._steps import Steps
+from ..._adapters.frameworks import unsupported
+from ..._core.cluster import Cluster
+from .._common.internals import NO_TASK, PARENTS, RESUMING, calling_graph, stop_resuming
+from .._common.steps import Steps
 from . import messages, path_of
 
 REPLY = "raftd_reply"

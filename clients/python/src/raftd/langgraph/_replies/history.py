@@ -6,7 +6,7 @@ from typing import Any
 
 from langgraph.checkpoint.base import CheckpointTuple
 
-from .._saver import RaftdSaver
+from .._saver.saver import RaftdSaver
 from .guard import REPLY
 
 

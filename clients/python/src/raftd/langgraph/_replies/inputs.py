@@ -14,9 +14,9 @@ from typing import Any, NamedTuple
 from langchain_core.runnables import RunnableConfig
 from langgraph.types import Command
 
-from ..._conversations.run import Run
-from ..._pending import Pending, merged
-from .._saver import nothing_to_resume
+from ..._adapters.conversations.run import Run
+from ..._replies.pending import Pending, merged
+from .._saver.saver import nothing_to_resume
 from . import commands, decisions, messages
 from .guard import REPLY
 from .history import History

@@ -9,7 +9,7 @@ from langchain_core.runnables.config import merge_configs
 from langgraph.errors import GraphInterrupt
 
 from ... import Lease
-from ..._conversations.run import Run
+from ..._adapters.conversations.run import Run
 from . import GUARD, decisions
 from .answer import Answer
 from .events import Events, messages_of

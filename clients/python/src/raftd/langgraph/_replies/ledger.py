@@ -4,12 +4,12 @@ record outlives the thread, and holds only hashes of its id and of theirs."""
 from contextlib import suppress
 from hashlib import sha256
 
-from ... import _replies as replies
-from ..._conversations.run import Run
-from ..._errors import Forbidden, InvalidRequest, Unauthorized, WrongAddress
-from ..._operations.log import Log
-from ..._session_writes import Message, Write
-from .._keys import LOGS_PREFIX, encoded
+from ..._adapters.conversations.run import Run
+from ..._base.errors import Forbidden, InvalidRequest, Unauthorized, WrongAddress
+from ..._logs.operations import Log
+from ..._logs.writes import Message, Write
+from ..._replies import layout as replies
+from .._common.keys import LOGS_PREFIX, encoded
 
 TTL_SECONDS = 90 * 86400.0
 """From the thread's last pause."""

@@ -8,8 +8,8 @@ from typing import Any
 
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage, convert_to_messages
 
-from ..._conversations.output import Item
-from ..._replies import INTERRUPTED, WITHDRAWN, tool_call, tool_result
+from ..._adapters.conversations.output import Item
+from ..._replies.layout import INTERRUPTED, WITHDRAWN, tool_call, tool_result
 
 ROLES = {"human": "user", "system": "system", "ai": "assistant"}
 MIN_QUOTED = 12

@@ -12,11 +12,11 @@ from collections.abc import Iterable
 from hashlib import sha256
 from typing import Any
 
-from ... import _replies as replies
-from ..._async.transport import AsyncTransport
-from ..._lease import Lease
-from ..._operations.log import Log
-from ..._session_writes import Write, delete
+from ..._core.claims import Lease
+from ..._core.transport_async import AsyncTransport
+from ..._logs.operations import Log
+from ..._logs.writes import Write, delete
+from ..._replies import layout as replies
 
 TTL_SECONDS = 90 * 86400.0
 """From the thread's last pause."""

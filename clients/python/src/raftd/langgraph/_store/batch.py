@@ -11,11 +11,11 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op, PutOp, Result, SearchItem, SearchOp
 
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
-from ... import _keys as kv
-from ..._messages import Call, Page
-from ..._operations.files import Closing, Files, Sweep
-from .._capacity import refresh_unless_full
-from .._steps import (
+from ..._adapters.files import Closing, Files, Sweep
+from ..._http.messages import Call, Page
+from ..._kv import keys as kv
+from .._common.capacity import refresh_unless_full
+from .._common.steps import (
     LARGEST_PAGE,
     LARGEST_TRANSACTION,
     Change,
@@ -27,7 +27,7 @@ from .._steps import (
     read,
     repeated,
 )
-from .._sweeper import seconds
+from .._common.sweeper import seconds
 from . import vectors
 from .filters import has_fields
 from .items import (

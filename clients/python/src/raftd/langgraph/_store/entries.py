@@ -11,11 +11,11 @@ from pydantic_core import SchemaValidator
 from pydantic_core import core_schema as schema
 
 from ... import Get, KeyValue, WrongAddress
-from ... import _keys as kv
-from ..._attempts import RETRIED
-from ..._messages import Answer, Call, Request, key_of, query
-from ..._transactions import transaction
-from .._steps import LARGEST_PAGE, Steps, answer_to, read
+from ..._core.failover import RETRIED
+from ..._http.messages import Answer, Call, Request, key_of, query
+from ..._kv import keys as kv
+from ..._kv.transactions import transaction
+from .._common.steps import LARGEST_PAGE, Steps, answer_to, read
 
 MAX_SINGLE_READS = 4
 MAX_SUPERSEDED_BYTES = 2 * 1024 * 1024

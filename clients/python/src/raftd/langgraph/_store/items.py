@@ -14,8 +14,8 @@ from urllib.parse import quote, unquote
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import KeyValue
-from ..._operations.files import FILE_MEMBER, File, Files
-from .._keys import LONGEST_KEY
+from ..._adapters.files import FILE_MEMBER, File, Files
+from .._common.keys import LONGEST_KEY
 
 ROOT = "langgraph/store/"
 FILES = Files(ROOT, "langgraph/uploads/")

@@ -7,7 +7,7 @@ from importlib import import_module
 from itertools import groupby
 from typing import Any
 
-from .._steps import Pacer, Steps
+from .._common.steps import Pacer, Steps
 from .items import Listed
 
 BLOCK_ROWS = 256

@@ -11,9 +11,9 @@ from typing import TypeVar
 from langgraph.store.base import ListNamespacesOp
 
 from ... import KeyValue
-from ... import _keys as kv
-from ..._messages import Answer, Call, Page, Request, key_of, query
-from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Steps, answer_to
+from ..._http.messages import Answer, Call, Page, Request, key_of, query
+from ..._kv import keys as kv
+from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Steps, answer_to
 from .filters import meets
 from .items import END, NAME_MARK, Namespace, namespace_prefix, place_of
 from .reader import Reader

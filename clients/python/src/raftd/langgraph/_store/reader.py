@@ -10,12 +10,12 @@ from operator import attrgetter
 from time import monotonic
 
 from ... import KeyValue, WrongAddress
-from ... import _heaps as heaps
-from ... import _keys as kv
-from ..._access import Access
-from ..._cache import Cache
-from ..._messages import Answer, Page
-from .._steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, answer_to, read_pages
+from ..._adapters.cache import Cache
+from ..._core.access import Access
+from ..._heaps import tags as heaps
+from ..._http.messages import Answer, Page
+from ..._kv import keys as kv
+from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, answer_to, read_pages
 from .entries import MAX_SINGLE_READS, Changes, entries_of, read_changes, read_entries, read_singly, scan_pages
 from .items import END, Listed, StoredItem
 from .listing import Listing, Updates

@@ -12,11 +12,11 @@ from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
 from langgraph.store.base import BaseStore, IndexConfig, Op, PutOp, Result, TTLConfig, ensure_embeddings
 
 from ... import AsyncClient, Client, Lease
-from ..._operations.fence import Fence, fencing
-from .._runner import Runner
-from .._saver import fence_of_graph
-from .._steps import PART_SIZE, Steps
-from .._sweeper import Sweeper, seconds
+from ..._adapters.fence import Fence, fencing
+from .._common.runner import Runner
+from .._common.steps import PART_SIZE, Steps
+from .._common.sweeper import Sweeper, seconds
+from .._saver.saver import fence_of_graph
 from .batch import Batch, sweep
 from .items import FILES
 from .matrix import load_numpy

@@ -6,11 +6,11 @@ from dataclasses import dataclass, replace
 from io import BytesIO
 
 from ... import Conflict, Delete, Exists, InvalidRequest, KeyValue, Missing, Put, RaftdError, RevisionIs
-from ..._errors import Forbidden, Unauthorized, WrongAddress
-from ..._files import Source
-from ..._operations.files import File, Files, UploadClosed, deferring_cleanup
-from .._keys import LONGEST_KEY
-from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
+from ..._adapters.files import File, Files, UploadClosed, deferring_cleanup
+from ..._base.errors import Forbidden, Unauthorized, WrongAddress
+from ..._base.sources import Source
+from .._common.keys import LONGEST_KEY
+from .._common.steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
 from .entries import read_entries
 from .items import StoredItem
 

@@ -1,0 +1,1 @@
+"""What every other folder needs: errors, JSON, the clock, local files and background work."""

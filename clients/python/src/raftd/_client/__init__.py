@@ -1,0 +1,1 @@
+"""The client and its sessions, which hand out the objects of every feature."""

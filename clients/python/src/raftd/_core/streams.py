@@ -1,0 +1,84 @@
+# Generated from streams_async.py by scripts/lib/sync_client.py: edit that.
+
+"""The connection of a watch or a follower, which is outside the limits on calls."""
+
+from dataclasses import dataclass
+
+from .._http.connections import Connection
+from .._http.deadlines import Deadline
+from .._http.encodings import check_streamable
+from .._http.messages import Answer
+from .._http.network import NetworkError
+from .._http.pool import Pool
+from .._http.wire import endpoint_of
+from .._watch.changes import SILENCE_SECONDS
+from .failover import Failure, Reply, Send
+from .nodes import Node
+from .transport import Transport
+
+
+@dataclass
+class _Open:
+    node: Node
+    pool: Pool[Connection]
+    connection: Connection
+
+
+class Stream:
+    """At most one open response at a time."""
+
+    def __init__(self, transport: Transport):
+        self._transport = transport
+        self._open: _Open | None = None
+
+    @property
+    def is_open(self) -> bool:
+        return self._own() is not None
+
+    def open(self, step: Send) -> Reply:
+        """Returns only the head of a response with status 200."""
+        pool = self._transport.pools.get()
+        deadline = Deadline(min(step.timeout, SILENCE_SECONDS), step.pauses)
+        endpoint = endpoint_of(step.node.url)
+        head = endpoint.head(step.request, self._transport.cluster.access.headers)
+        connection = pool.take(endpoint.origin)
+        try:
+            connection.send(head, step.request, deadline)
+            response = connection.response
+            if response.status != 200:
+                return connection.read_all(deadline)
+            answer = Answer(response.status, response.headers)
+            if answer.has_version:
+                check_streamable(response.codings)
+                self._open = _Open(step.node, pool, connection)
+            return answer
+        except NetworkError as error:
+            pool.discard(endpoint.origin)
+            return Failure(str(error), error.was_sent)
+        finally:
+            if self._open is None:
+                pool.give_back(connection)
+
+    def receive(self) -> bytes:
+        """Empty if the response has ended, broken or fallen silent. Other nodes are then preferred."""
+        if (current := self._own()) is None:
+            return b""
+        try:
+            received = current.connection.read_part(SILENCE_SECONDS)
+        except NetworkError:
+            received = b""
+        if not received:
+            self.close()
+            self._transport.cluster.failed(current.node)
+        return received
+
+    def close(self) -> None:
+        if (current := self._own()) is not None:
+            self._open = None
+            current.pool.give_back(current.connection)
+
+    def _own(self) -> _Open | None:
+        """Drops a response of another process or event loop."""
+        if self._open is not None and self._open.pool is not self._transport.pools.get():
+            self._open = None
+        return self._open

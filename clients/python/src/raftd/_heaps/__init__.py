@@ -1,0 +1,1 @@
+"""Heaps: their contents and tags."""

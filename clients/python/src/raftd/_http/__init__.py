@@ -1,0 +1,1 @@
+"""HTTP/1.1: messages, their wire format, sockets, TLS and connection pools."""

@@ -1,0 +1,32 @@
+"""The result of `lease`, which is easily mistaken for a lock that can be shared."""
+
+from collections.abc import Callable
+from contextlib import AbstractAsyncContextManager
+from typing import Any
+
+from .._core.claims import Lease
+
+
+class SingleUse(AbstractAsyncContextManager[Lease]):
+    """Explains a second use, for which `contextlib` raises an AttributeError."""
+
+    def __init__(self, name: str, block: Any):
+        self._name = name
+        self._block = block
+        self._unused = [block]
+
+    def __call__(self, function: Callable[..., Any]) -> Any:
+        """As a decorator, it acquires the lease for each call."""
+        return self._block(function)
+
+    async def __aenter__(self) -> Lease:
+        try:
+            block: AbstractAsyncContextManager[Lease] = self._unused.pop()
+        except IndexError:
+            raise RuntimeError(
+                f"lease {self._name}: this object was used already. Call lease() for each block."
+            ) from None
+        return await block.__aenter__()
+
+    async def __aexit__(self, *error: Any) -> Any:
+        return await self._block.__aexit__(*error)

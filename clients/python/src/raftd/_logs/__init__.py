@@ -1,0 +1,1 @@
+"""Session logs: reads, atomic writes, followers and writers."""

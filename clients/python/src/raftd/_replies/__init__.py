@@ -1,0 +1,1 @@
+"""Replies: the answers of a conversation, streamed through logs of their own."""

@@ -1,0 +1,63 @@
+"""Changes as they happen."""
+
+from dataclasses import replace
+from typing import Generic, Self
+
+from .._core.failover import Reply, Send
+from .._core.streams_async import Stream
+from .._core.transport_async import AsyncTransport
+from .._http.deadlines import Deadline
+from .._http.lanes import Lane
+from .._http.messages import Answer
+from .changes import READINESS, Changes
+from .events import E
+
+
+class AsyncWatch(Generic[E]):
+    """An ordered stream of changes, each delivered once. It fails over to another node when its node fails.
+
+    Without `from_revision`, it starts when its `with` block is entered or its first event is requested. After
+    Unavailable, you can continue iterating without losing a change. A forked process continues independently of its
+    parent."""
+
+    def __init__(self, transport: AsyncTransport, changes: Changes[E]):
+        self._transport = transport
+        self._changes = changes
+        self._stream = Stream(transport)
+
+    async def __aenter__(self) -> Self:
+        while not self._changes.has_begun:
+            await self._receive()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Closes the watch. Leaving a `with` block also does."""
+        self._stream.close()
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> E:
+        events = self._changes.events
+        while not events:
+            await self._receive()
+        return events.popleft()
+
+    async def _receive(self) -> None:
+        """Takes what comes next, or finds another node."""
+        while not self._stream.is_open:
+            await self._transport.carry_out(self._transport.cluster.attempts(self._changes.call()), self._open)
+        self._changes.take(await self._stream.receive())
+
+    async def _open(self, step: Send) -> Reply:
+        if step.request.lane is not Lane.WATCH:
+            return await self._transport.send(step)
+        deadline = Deadline(step.timeout, step.pauses)
+        # A silent node would take too long, and one without a majority would have nothing to tell.
+        readiness = await self._transport.send(replace(step, request=READINESS))
+        if not isinstance(readiness, Answer) or readiness.status != 200:
+            return readiness
+        return await self._stream.open(replace(step, timeout=deadline.remaining()))

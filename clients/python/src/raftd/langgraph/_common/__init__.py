@@ -1,0 +1,1 @@
+"""What the saver, the store and replies share."""

@@ -1,0 +1,41 @@
+"""Which checkpoints a pruned thread keeps."""
+
+from collections.abc import Collection
+
+from langgraph.checkpoint.serde.base import SerializerProtocol
+
+from .._common.keys import Address
+from .._common.steps import Steps
+from .prefetch import Prefetch
+from .reading import read_stored
+from .records import SavedCheckpoint
+
+
+def needed(serde: SerializerProtocol, tips: Collection[Address]) -> Steps[set[Address]]:
+    """These checkpoints, and what they are rebuilt from.
+
+    A DeltaChannel stores its value only now and then. In between it is rebuilt from the writes to the checkpoints
+    before, so these are kept back to the last one with the value."""
+    # Even a tip that has just been deleted counts as kept: the deletions depend on it, so pruning starts again.
+    kept = set(tips)
+    for address in tips:
+        chain: set[Address] = set()
+        channels: set[str] | None = None
+        prefetch = Prefetch()
+        while address not in chain and (stored := (yield from read_stored(address, prefetch if chain else None))):
+            chain.add(address)
+            saved = yield from stored.saved(serde)
+            channels = rebuilt_channels(saved) if channels is None else channels
+            channels -= {*saved["checkpoint"]["channel_values"], *stored.summary.values}
+            if not channels or not saved["parent"]:
+                break
+            address = address.at(saved["parent"])
+        kept |= chain
+    return kept
+
+
+def rebuilt_channels(saved: SavedCheckpoint) -> set[str]:
+    """The delta channels that were written to, and whose value is not in this checkpoint."""
+    checkpoint = saved["checkpoint"]
+    counted = set(saved["metadata"].get("counters_since_delta_snapshot") or ())
+    return (counted & checkpoint["channel_versions"].keys()) - checkpoint["channel_values"].keys()
