@@ -48,6 +48,7 @@ NAMES = {
     "AsyncWriter": "Writer",
     "LoopDeadline": "Deadline",
     "aclose": "close",
+    "adrain": "drain",
     "anext": "next",
     "asyncio": "time",
 }

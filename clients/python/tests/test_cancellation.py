@@ -9,7 +9,7 @@ from threading import Event
 import anyio
 import pytest
 from raftd import AsyncClient, Client, Lease, LeaseLost
-from raftd._leases.holding_async import despite_cancellation
+from raftd._base.tasks_async import despite_cancellation
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 

@@ -32,7 +32,7 @@ CONTENT = bytes(range(256)) * 200
 
 @pytest.fixture(autouse=True)
 def short_pieces(monkeypatch: pytest.MonkeyPatch) -> None:
-    for module in ("_files", "_uploads", "_async.blocking"):
+    for module in ("_base.sources", "_heaps.uploads"):
         monkeypatch.setattr(f"raftd.{module}.PIECE_SIZE", PIECE)
 
 

@@ -35,6 +35,7 @@ from ._client.api_async import AsyncClient
 from ._client.purge import PurgeIncomplete, PurgeMember
 from ._client.session import Session
 from ._client.session_async import AsyncSession
+from ._core.arguments import UNSET
 from ._core.claims import Claim, Lease
 from ._heaps.api import Heap, Heaps
 from ._heaps.api_async import AsyncHeap, AsyncHeaps
@@ -62,7 +63,7 @@ from ._logs.follower import Follower
 from ._logs.follower_async import AsyncFollower
 from ._logs.following import FollowedEntry
 from ._logs.search import Match
-from ._logs.sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
+from ._logs.sessions import Closure, Entry, Origin, SessionInfo, WriterInfo
 from ._logs.views import SessionContents
 from ._logs.writer import Writer
 from ._logs.writer_async import AsyncWriter

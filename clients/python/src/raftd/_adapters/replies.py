@@ -11,11 +11,11 @@ from .._core.arguments import check, list_of
 from .._core.failover import Wait
 from .._core.steps import Retries
 from .._kv.transactions import Delete, Put
-from .._logs.operations import Log
 from .._logs.views import SessionContents
 from .._logs.writes import Write
 from .._replies import layout as replies
 from .._replies.api_async import AsyncReply
+from .._replies.attachments import delete_attached
 from .._replies.job_keys import NewJob, check_job
 from .._replies.operations import ReplyLog, current_id
 from .._replies.pending import DECISIONS, Framework, has_question, messages_of, waiting_id
@@ -103,7 +103,7 @@ class AsyncReplies:
 
     async def delete(self) -> None:
         """Deletes the logs of all replies, pending messages and a paused run. A running job raises ReplyEnded."""
-        await self._transport.run(Log(self._transport.cluster, self._conversation).delete_attached())
+        await self._transport.run(delete_attached(self._conversation))
 
     async def _wait_for(self, current: str, decided: str, seen: SessionContents, deadline: float) -> bool:
         """Waits for the end of the open reply. Returns False if that answers a newer question."""

@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
+from .pickles import stored_in
+
 
 class RaftdError(Exception):
     """The base class of raftd's errors."""
@@ -153,6 +155,7 @@ class LocalClusterError(RaftdError):
     """`raftd.local()` cannot find the server binary, or cannot start or control a node."""
 
 
+@stored_in("raftd._errors")
 def _blank(kind: type[RaftdError], *arguments: object) -> RaftdError:
     error = kind.__new__(kind)
     error.args = arguments

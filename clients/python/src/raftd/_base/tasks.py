@@ -1,8 +1,13 @@
-"""Background work as a thread."""
+"""The counterparts of `tasks_async` for threads."""
 
+import operator
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+
+run_blocking = operator.call
+shielded = nullcontext
+"""Blocking calls are never cancelled."""
 
 
 class Monitor(threading.Condition):

@@ -1,14 +1,19 @@
-"""Background work as a task."""
+"""Background work, blocking work and cancellation with asyncio."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from contextlib import asynccontextmanager, nullcontext, suppress
-from typing import Any
+from typing import Any, TypeVar
 
-from .._leases.holding_async import despite_cancellation, in_background
+import anyio
 
-_cancelled: set[asyncio.Task[None]] = set()
+T = TypeVar("T")
+
+_kept: set[asyncio.Task[Any]] = set()
 """An event loop keeps no task alive."""
+
+run_blocking = asyncio.to_thread
+"""For work on files, which must not hold up the event loop."""
 
 
 class Monitor(nullcontext[None]):
@@ -61,8 +66,35 @@ class Background:
 
     def cancel(self) -> None:
         if self._task.cancel():
-            _cancelled.add(self._task)
-            self._task.add_done_callback(_cancelled.discard)
+            _kept.add(self._task)
+            self._task.add_done_callback(_kept.discard)
+
+
+def shielded() -> anyio.CancelScope:
+    """Within a cancelled scope of anyio, as in Starlette, every wait would be cancelled again."""
+    return anyio.CancelScope(shield=True)
+
+
+def in_background(ending: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    task = asyncio.create_task(ending)
+    _kept.add(task)
+    task.add_done_callback(_kept.discard)
+    return task
+
+
+async def despite_cancellation(ending: Coroutine[Any, Any, T]) -> T:
+    """Raises a cancellation only after `ending`, since the caller may close the client or the event loop next."""
+    task = in_background(ending)
+    cancellation = None
+    with shielded():
+        while not task.done():
+            try:
+                await asyncio.wait([task])
+            except asyncio.CancelledError as error:
+                cancellation = error
+    if cancellation is not None:
+        raise cancellation from (None if task.cancelled() else task.exception())
+    return task.result()
 
 
 async def run_to_end(work: Callable[[], Awaitable[None]]) -> None:

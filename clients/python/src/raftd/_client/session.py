@@ -9,7 +9,7 @@ from typing import Any, Literal, overload
 
 from .._base import json as _json
 from .._base.errors import SessionChanged
-from .._core.arguments import check, list_of, names_of, tags_of
+from .._core.arguments import UNSET, Unset, check, list_of, names_of, tags_of
 from .._core.claims import Claim
 from .._core.transport import Transport
 from .._kv.transactions import Delete, Put
@@ -18,11 +18,12 @@ from .._logs import sessions, writes
 from .._logs.follower import Follower
 from .._logs.following import Following
 from .._logs.operations import Log
-from .._logs.sessions import UNSET, Entry, SessionInfo, Unset
+from .._logs.sessions import Entry, SessionInfo
 from .._logs.views import KnownIds, SessionContents
 from .._logs.writer import Writer, writing
 from .._logs.writes import Message, Write, WriteResult, closure, message_of, messages_of
 from .._replies.api import Reply
+from .._replies.attachments import delete_attached
 from .._replies.operations import ReplyLog, current_id
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
@@ -347,5 +348,5 @@ class Session:
         `if_revision`."""
         check(if_revision=if_revision)
         existed = self._transport.call(writes.delete(self.name, if_revision, attached=True), lease, idempotency_key)
-        self._transport.run(self._log.delete_attached())
+        self._transport.run(delete_attached(self.name))
         return existed

@@ -7,7 +7,7 @@ from typing import Any, Literal, overload
 
 from .._base import json as _json
 from .._base.errors import SessionChanged
-from .._core.arguments import check, list_of, names_of, tags_of
+from .._core.arguments import UNSET, Unset, check, list_of, names_of, tags_of
 from .._core.claims import Claim
 from .._core.transport_async import AsyncTransport
 from .._kv.transactions import Delete, Put
@@ -16,11 +16,12 @@ from .._logs import sessions, writes
 from .._logs.follower_async import AsyncFollower
 from .._logs.following import Following
 from .._logs.operations import Log
-from .._logs.sessions import UNSET, Entry, SessionInfo, Unset
+from .._logs.sessions import Entry, SessionInfo
 from .._logs.views import KnownIds, SessionContents
 from .._logs.writer_async import AsyncWriter, writing
 from .._logs.writes import Message, Write, WriteResult, closure, message_of, messages_of
 from .._replies.api_async import AsyncReply
+from .._replies.attachments import delete_attached
 from .._replies.operations import ReplyLog, current_id
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
@@ -351,5 +352,5 @@ class AsyncSession:
         existed = await self._transport.call(
             writes.delete(self.name, if_revision, attached=True), lease, idempotency_key
         )
-        await self._transport.run(self._log.delete_attached())
+        await self._transport.run(delete_attached(self.name))
         return existed

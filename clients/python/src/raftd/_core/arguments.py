@@ -2,13 +2,25 @@
 
 import os
 from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
 from numbers import Integral, Real
 from types import NoneType, UnionType
 from typing import Any, NamedTuple, TypeVar
 
+from .._base.pickles import stored_in
 from .claims import Claim, Lease
 
 T = TypeVar("T")
+
+
+@stored_in("raftd._sessions")
+class Unset(Enum):
+    """An argument that was not given, where None means something else."""
+
+    UNSET = "unset"
+
+
+UNSET = Unset.UNSET
 
 
 class _Rule(NamedTuple):

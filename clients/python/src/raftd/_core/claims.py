@@ -11,6 +11,7 @@ from typing import TypeVar
 
 from .._base.clock import now
 from .._base.errors import LeaseLost
+from .._base.pickles import stored_in
 from .._http.messages import Answer, Call, segment
 
 T = TypeVar("T")
@@ -169,6 +170,7 @@ class Lease(Claim):
             self._end = 0.0
 
 
+@stored_in("raftd._lease")
 def _handed_over(name: str, token: int, ttl: float) -> Lease:
     """The lease in a process that does not renew it."""
     lease = Lease(name, token, ttl, now(), now)

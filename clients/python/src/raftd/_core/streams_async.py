@@ -9,10 +9,12 @@ from .._http.messages import Answer
 from .._http.network import NetworkError
 from .._http.pool import Pool
 from .._http.wire import endpoint_of
-from .._watch.changes import SILENCE_SECONDS
 from .failover import Failure, Reply, Send
 from .nodes import Node
 from .transport_async import AsyncTransport
+
+SILENCE_SECONDS = 15.0
+"""raftd says something every ten seconds. A node that is silent for longer is given up."""
 
 
 @dataclass

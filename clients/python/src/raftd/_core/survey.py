@@ -14,7 +14,7 @@ from .._http.connections import Connection
 from .._http.deadlines import Deadline, Pauses
 from .._http.network import NetworkError
 from .._http.wire import endpoint_of
-from .._watch.changes import READINESS
+from .addresses import READINESS
 from .nodes import Node, Nodes
 
 FIRST_DELAY_SECONDS = 1.0

@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TypeVar
 
-from .._base.cancellation import shielded
 from .._base.errors import RaftdError
-from .._heaps.blocking import run_blocking
+from .._base.tasks import run_blocking, shielded
 from .._http.deadlines import Deadline
 from .._http.lanes import Lane
 from .._http.messages import Call, Page, named

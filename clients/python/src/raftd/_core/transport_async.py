@@ -5,9 +5,8 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from typing import TypeVar
 
-from .._base.cancellation_async import shielded
 from .._base.errors import RaftdError
-from .._heaps.blocking_async import run_blocking
+from .._base.tasks_async import run_blocking, shielded
 from .._http.deadlines import LoopDeadline
 from .._http.lanes import Lane
 from .._http.messages import Call, Page, named

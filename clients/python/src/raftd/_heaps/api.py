@@ -9,15 +9,14 @@ from os import PathLike
 from typing import overload
 
 from .._base.sources import make_durable, replacing
-from .._core.arguments import check, names_of, tags_of
+from .._base.tasks import run_blocking
+from .._core.arguments import UNSET, Unset, check, names_of, tags_of
 from .._core.claims import Claim
 from .._core.transport import Transport
 from .._http.lanes import Lane
 from .._http.messages import Call, Page
-from .._logs.sessions import UNSET, Unset
 from . import contents
 from . import tags as heaps
-from .blocking import drain, run_blocking
 from .contents import Contents, HeapInfo, ListedHeap
 from .tags import TaggedHeap
 from .uploads import Upload, Writable
@@ -56,7 +55,7 @@ class Heap:
         )
         with Upload(source, f"write heap {self.name}") as upload:
             if upload.is_async:
-                drain(upload)
+                upload.drain()
             # A file is opened only after queueing, or thousands of calls would use up the file descriptors.
             size = run_blocking(upload.file_size)
             place = nullcontext() if size is None else self._transport.admitted(contents.upload_lane(size))

@@ -7,15 +7,14 @@ from os import PathLike
 from typing import overload
 
 from .._base.sources import make_durable, replacing
-from .._core.arguments import check, names_of, tags_of
+from .._base.tasks_async import run_blocking
+from .._core.arguments import UNSET, Unset, check, names_of, tags_of
 from .._core.claims import Claim
 from .._core.transport_async import AsyncTransport
 from .._http.lanes import Lane
 from .._http.messages import Call, Page
-from .._logs.sessions import UNSET, Unset
 from . import contents
 from . import tags as heaps
-from .blocking_async import drain, run_blocking
 from .contents import Contents, HeapInfo, ListedHeap
 from .tags import TaggedHeap
 from .uploads import Upload, Writable
@@ -54,7 +53,7 @@ class AsyncHeap:
         )
         with Upload(source, f"write heap {self.name}") as upload:
             if upload.is_async:
-                await drain(upload)
+                await upload.adrain()
             # A file is opened only after queueing, or thousands of calls would use up the file descriptors.
             size = await run_blocking(upload.file_size)
             place = nullcontext() if size is None else self._transport.admitted(contents.upload_lane(size))

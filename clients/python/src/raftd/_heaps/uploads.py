@@ -1,5 +1,6 @@
 """Turns what `heap.write` accepts into a Source, which every attempt can read from its start."""
 
+import asyncio
 import os
 import stat
 import threading
@@ -26,7 +27,7 @@ class Upload:
     def __init__(self, source: Writable, subject: str):
         self._subject = subject
         self.is_async = False
-        """True if `source` must be awaited. The caller passes its pieces to `add`."""
+        """True if `source` must be awaited. The caller drains it before `prepare`."""
         self.source: Any = source
         self._opened = ExitStack()
         self._copy: IO[bytes] | None = None
@@ -96,8 +97,22 @@ class Upload:
         copy.seek(0)
         return Source(copy, may_change=False)
 
-    def begin_awaiting(self) -> None:
+    async def adrain(self) -> None:
+        """Copies an asynchronous source."""
         self._was_read = True
+        # `read` comes first, since such a stream iterates by lines.
+        if hasattr(self.source, "read"):
+            while (piece := await self.source.read(PIECE_SIZE)) != b"":
+                await asyncio.to_thread(self.add, piece)
+        else:
+            async for piece in self.source:
+                await asyncio.to_thread(self.add, piece)
+
+    def drain(self) -> None:
+        raise TypeError(
+            f"source is asynchronous ({type(self.source).__name__}): use AsyncClient, or pass bytes, a Path, a file "
+            "opened with 'rb', or an iterable of bytes"
+        )
 
     def add(self, piece: object) -> None:
         self._check_wanted()

@@ -5,7 +5,7 @@
 import ssl
 
 from .._base.sources import Source
-from .._heaps.blocking import run_blocking
+from .._base.tasks import run_blocking
 from .deadlines import Deadline, Pauses
 from .encodings import decoded
 from .messages import Answer, Request

@@ -3,7 +3,7 @@
 import ssl
 
 from .._base.sources import Source
-from .._heaps.blocking_async import run_blocking
+from .._base.tasks_async import run_blocking
 from .deadlines import LoopDeadline, Pauses
 from .encodings import decoded
 from .messages import Answer, Request

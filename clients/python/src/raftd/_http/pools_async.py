@@ -5,9 +5,7 @@ import ssl
 from functools import partial
 from os import getpid
 
-from .._base.cancellation_async import shielded
-from .._core.cluster import Cluster
-from .._leases.rescue import Rescuer
+from .._base.tasks_async import shielded
 from .connections_async import Connection
 from .pool import Pool
 
@@ -33,7 +31,6 @@ class Pools:
         self._connection = partial(Connection, certificates)
         self._pools: dict[asyncio.AbstractEventLoop, Pool[Connection]] = {}
         self._process = getpid()
-        self._rescuer: Rescuer | None = None
         self.is_closed = False
 
     def get(self) -> Pool[Connection]:
@@ -50,17 +47,9 @@ class Pools:
             self._pools[loop] = Pool(self._connection)
         return self._pools[loop]
 
-    def rescuer(self, cluster: Cluster) -> Rescuer:
-        """The one of this process. It has connections of its own."""
-        if self._rescuer is None or self._rescuer.process != getpid():
-            self._rescuer = Rescuer(cluster)
-        return self._rescuer
-
     async def aclose(self) -> None:
         """Closes the pool of the running loop. Those of others end with their loops."""
         self.is_closed = True
-        if self._rescuer is not None:
-            self._rescuer.clear()
         pool = self._pools.pop(asyncio.get_running_loop(), None)
         self._pools.clear()
         if pool is not None and self._process == getpid():

@@ -19,6 +19,7 @@ from .._kv.keys import if_match
 from .._replies.job_keys import Layout, NewJob
 from .._replies.queued import QueuedReply
 from .job import QueueStats
+from .requests import Routes
 from .worker import TICK_SECONDS, Handler, StopEvent, Worker
 
 
@@ -53,6 +54,7 @@ class Queue:
     def __init__(self, transport: Transport, name: str):
         self._transport = transport
         self._layout = Layout(name)
+        self._routes = Routes(name)
         self.name = name
 
     def __repr__(self) -> str:
@@ -72,7 +74,7 @@ class Queue:
         place instead, and starts after a running attempt has ended."""
         encoded = self.job(data, id=id, delay=delay)._data
         options = json.dumps({"id": id or new_key(), "delay": float(delay), "replace": replace})
-        call = self._layout.call("POST", "/jobs", f'{{"jobs":[{options[:-1]},"data":{encoded}}}]}}')
+        call = self._routes.call("POST", "/jobs", f'{{"jobs":[{options[:-1]},"data":{encoded}}}]}}')
         return bool((self._transport.call(call, lease))["added"][0])
 
     def job(self, data: Any, *, id: str | None = None, delay: float = 0.0) -> NewJob:
@@ -110,7 +112,7 @@ class Queue:
             raise TypeError(f"stop must be an Event, or None, not {type(stop).__name__}")
         terms = {"concurrency": int(concurrency), "attempts": int(attempts), "lease_ttl": float(lease_ttl)}
         terms["backoff"] = min(float(backoff), 3600.0)
-        Worker(self._transport, self._layout, handler, terms, timeout, until_empty, stop).work(grace)
+        Worker(self._transport, self._routes, handler, terms, timeout, until_empty, stop).work(grace)
 
     def stats(self) -> QueueStats:
         """Counts the jobs by state."""
@@ -155,8 +157,8 @@ class Queue:
             time.sleep(0 if result["more"] else TICK_SECONDS)
 
     def _call(self, method: str, route: str, headers: dict[str, str] | None = None) -> Any:
-        return self._transport.call(self._layout.call(method, route, "", headers))
+        return self._transport.call(self._routes.call(method, route, "", headers))
 
     def _page(self, filters: dict[str, str], after: str | None = None) -> Call[Page[dict[str, Any]]]:
-        request = self._layout.call("GET", "/jobs" + query(**filters, start_after=after)).request
+        request = self._routes.call("GET", "/jobs" + query(**filters, start_after=after)).request
         return paged(request, "jobs", dict, lambda cursor: self._page(filters, cursor))

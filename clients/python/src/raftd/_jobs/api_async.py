@@ -17,6 +17,7 @@ from .._kv.keys import if_match
 from .._replies.job_keys import Layout, NewJob
 from .._replies.queued import QueuedReply
 from .job import QueueStats
+from .requests import Routes
 from .worker_async import TICK_SECONDS, Handler, StopEvent, Worker
 
 
@@ -51,6 +52,7 @@ class AsyncQueue:
     def __init__(self, transport: AsyncTransport, name: str):
         self._transport = transport
         self._layout = Layout(name)
+        self._routes = Routes(name)
         self.name = name
 
     def __repr__(self) -> str:
@@ -70,7 +72,7 @@ class AsyncQueue:
         place instead, and starts after a running attempt has ended."""
         encoded = self.job(data, id=id, delay=delay)._data
         options = json.dumps({"id": id or new_key(), "delay": float(delay), "replace": replace})
-        call = self._layout.call("POST", "/jobs", f'{{"jobs":[{options[:-1]},"data":{encoded}}}]}}')
+        call = self._routes.call("POST", "/jobs", f'{{"jobs":[{options[:-1]},"data":{encoded}}}]}}')
         return bool((await self._transport.call(call, lease))["added"][0])
 
     def job(self, data: Any, *, id: str | None = None, delay: float = 0.0) -> NewJob:
@@ -108,7 +110,7 @@ class AsyncQueue:
             raise TypeError(f"stop must be an Event, or None, not {type(stop).__name__}")
         terms = {"concurrency": int(concurrency), "attempts": int(attempts), "lease_ttl": float(lease_ttl)}
         terms["backoff"] = min(float(backoff), 3600.0)
-        await Worker(self._transport, self._layout, handler, terms, timeout, until_empty, stop).work(grace)
+        await Worker(self._transport, self._routes, handler, terms, timeout, until_empty, stop).work(grace)
 
     async def stats(self) -> QueueStats:
         """Counts the jobs by state."""
@@ -153,8 +155,8 @@ class AsyncQueue:
             await asyncio.sleep(0 if result["more"] else TICK_SECONDS)
 
     async def _call(self, method: str, route: str, headers: dict[str, str] | None = None) -> Any:
-        return await self._transport.call(self._layout.call(method, route, "", headers))
+        return await self._transport.call(self._routes.call(method, route, "", headers))
 
     def _page(self, filters: dict[str, str], after: str | None = None) -> Call[Page[dict[str, Any]]]:
-        request = self._layout.call("GET", "/jobs" + query(**filters, start_after=after)).request
+        request = self._routes.call("GET", "/jobs" + query(**filters, start_after=after)).request
         return paged(request, "jobs", dict, lambda cursor: self._page(filters, cursor))

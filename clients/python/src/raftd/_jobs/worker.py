@@ -22,11 +22,11 @@ from .._core.transport import Transport
 from .._http.messages import new_key
 from .._leases.holding import guarded
 from .._leases.requests import MAX_RENEWED, renew_all, this_process
-from .._replies.job_keys import Layout
 from .._replies.layout import Postponed, public_reason
 from .._replies.queued import QueuedReply
 from . import outcomes
 from .job import Job, JobLease
+from .requests import Routes
 
 TICK_SECONDS = 0.1
 CLEANUP_SECONDS = 1.0
@@ -63,7 +63,7 @@ class Claim(NamedTuple):
 @dataclass
 class Worker:
     transport: Transport
-    queue: Layout
+    queue: Routes
     handler: Handler
     terms: dict[str, Any]  # The settings that each claim sends.
     timeout: float

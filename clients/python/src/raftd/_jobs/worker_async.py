@@ -20,11 +20,11 @@ from .._core.transport_async import AsyncTransport
 from .._http.messages import new_key
 from .._leases.holding_async import guarded
 from .._leases.requests import MAX_RENEWED, renew_all, this_process
-from .._replies.job_keys import Layout
 from .._replies.layout import Postponed, public_reason
 from .._replies.queued import QueuedReply
 from . import outcomes
 from .job import Job, JobLease
+from .requests import Routes
 
 TICK_SECONDS = 0.1
 CLEANUP_SECONDS = 1.0
@@ -61,7 +61,7 @@ class Claim(NamedTuple):
 @dataclass
 class Worker:
     transport: AsyncTransport
-    queue: Layout
+    queue: Routes
     handler: Handler
     terms: dict[str, Any]  # The settings that each claim sends.
     timeout: float

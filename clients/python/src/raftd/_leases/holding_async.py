@@ -2,25 +2,21 @@
 
 import asyncio
 import logging
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import AbstractContextManager, asynccontextmanager, closing, contextmanager, suppress
 from os import getpid
-from typing import Any, TypeVar
+from typing import Any
 
-from .._base.cancellation_async import shielded
 from .._base.errors import LeaseLost, RaftdError, Unavailable
+from .._base.tasks_async import despite_cancellation, in_background
 from .._core.claims import LONGEST_SLEEP_SECONDS, Lease
 from .._core.transport import Transport
 from .._core.transport_async import AsyncTransport
 from .._http.messages import Call
 from . import requests as leases
 from .requests import Terms
+from .rescue import rescuer_of
 from .waits import Asking
-
-T = TypeVar("T")
-
-_endings: set[asyncio.Task[Any]] = set()
-"""An event loop keeps no task alive."""
 
 
 @asynccontextmanager
@@ -64,7 +60,7 @@ async def holding(
 
 def guarded(transport: AsyncTransport, lease: Lease) -> AbstractContextManager[None]:
     """During the block, a thread renews the lease whenever the event loop is too busy."""
-    return transport.pools.rescuer(transport.cluster).watching(lease)
+    return rescuer_of(transport).watching(lease)
 
 
 async def _end(transport: AsyncTransport, asking: Asking, keeper: asyncio.Task[None]) -> None:
@@ -102,28 +98,6 @@ async def _release_abandoned(transport: AsyncTransport, release: Call[None]) -> 
     # If it fails, or the client is closed, the lease expires.
     with suppress(RaftdError, RuntimeError):
         await transport.call(release)
-
-
-def in_background(ending: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-    task = asyncio.create_task(ending)
-    _endings.add(task)
-    task.add_done_callback(_endings.discard)
-    return task
-
-
-async def despite_cancellation(ending: Coroutine[Any, Any, T]) -> T:
-    """Raises a cancellation only after `ending`, since the caller may close the client or the event loop next."""
-    task = in_background(ending)
-    cancellation = None
-    with shielded():
-        while not task.done():
-            try:
-                await asyncio.wait([task])
-            except asyncio.CancelledError as error:
-                cancellation = error
-    if cancellation is not None:
-        raise cancellation from (None if task.cancelled() else task.exception())
-    return task.result()
 
 
 async def _keep(

@@ -9,12 +9,13 @@ import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from os import getpid
+from weakref import WeakKeyDictionary
 
 from .._base.clock import now
 from .._base.errors import LeaseLost
 from .._core.claims import Lease
-from .._core.cluster import Cluster
 from .._core.transport import Transport
+from .._core.transport_async import AsyncTransport
 from . import requests as leases
 
 POLL_SECONDS = 0.1
@@ -41,11 +42,12 @@ class _Ping:
 
 
 class Rescuer:
-    """Watches the leases of one client in one process."""
+    """Watches the leases of one client in one process. It has connections of its own."""
 
-    def __init__(self, cluster: Cluster):
+    def __init__(self, transport: AsyncTransport):
         self.process = getpid()
-        self._cluster = cluster
+        self._cluster = transport.cluster
+        self._pools = transport.pools
         self._lock = threading.RLock()
         self._leases: dict[Lease, asyncio.AbstractEventLoop] = {}
         self._pings: dict[asyncio.AbstractEventLoop, _Ping] = {}
@@ -66,16 +68,13 @@ class Rescuer:
             # Without the lock, which a forked process may have inherited in the held state.
             self._leases.pop(lease, None)
 
-    def clear(self) -> None:
-        self._leases.clear()
-
     def _run(self) -> None:
         idle_polls = 0
         with closing(Transport(self._cluster)) as transport:
             while True:
                 time.sleep(POLL_SECONDS)
                 with self._lock:
-                    held = self._leases.copy()
+                    held = {} if self._pools.is_closed else self._leases.copy()
                     idle_polls = 0 if held else idle_polls + 1
                     if idle_polls >= IDLE_POLLS:
                         self._is_running = False
@@ -103,9 +102,19 @@ class Rescuer:
         time_limit = max(lease.seconds_left for lease in late)
         lost = transport.call(leases.renew_all([(lease.name, lease.token) for lease in late], time_limit))
         for lease in late:
-            if lease not in self._leases:
+            if lease not in self._leases or self._pools.is_closed:
                 continue
             if leases.text_of(lease.name) in lost:
                 lease._was_refused(LeaseLost(f"lease {lease.name}: it has expired or was released. Stop the work."))
             else:
                 lease._was_renewed(asked_at)
+
+
+_rescuers: WeakKeyDictionary[AsyncTransport, Rescuer] = WeakKeyDictionary()
+
+
+def rescuer_of(transport: AsyncTransport) -> Rescuer:
+    rescuer = _rescuers.get(transport)
+    if rescuer is None or rescuer.process != getpid():
+        rescuer = _rescuers[transport] = Rescuer(transport)
+    return rescuer

@@ -7,13 +7,14 @@ from contextlib import suppress
 from dataclasses import replace
 
 from .._base.errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged, Unavailable
+from .._core.arguments import UNSET, Unset
 from .._core.claims import Claim, Lease
 from .._core.cluster import Cluster
 from .._core.steps import Retries, Steps, answer_to, fenced
 from .._http.messages import Call
 from . import sessions, writes
 from .following import stopped
-from .sessions import UNSET, SessionInfo, Unset
+from .sessions import SessionInfo
 from .stages import is_too_large
 from .writes import Write, WriteResult
 

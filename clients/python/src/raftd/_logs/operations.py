@@ -7,14 +7,14 @@ from functools import partial
 from math import inf
 from typing import TypeVar
 
-from .._base.errors import Forbidden, InvalidRequest, RaftdError, SessionChanged
+from .._base.errors import InvalidRequest, RaftdError, SessionChanged
+from .._core.arguments import Unset
 from .._core.claims import Claim, with_header
 from .._core.cluster import Cluster
-from .._core.steps import Cleanup, Retries, Steps, answer_to, fenced, read_pages, unless
+from .._core.steps import Cleanup, Retries, Steps, answer_to, fenced, unless
 from .._http.messages import Answer, Call
-from .._replies import attachments
 from . import sessions, views, writes
-from .sessions import Entry, SessionInfo, Unset, entry_of
+from .sessions import Entry, SessionInfo, entry_of
 from .stages import Stage, batched, is_too_large, parts
 from .views import PAGE_ENTRIES, KnownIds, SessionContents, View
 from .writes import MAX_ENTRIES, Inspection, Message, StaleStage, Write, WriteResult
@@ -180,17 +180,6 @@ class Log:
         return self.write_with(
             lambda body: answer_to(writes.dry_run(self.name, body)), change, None, None, is_dry_run=True
         )
-
-    def delete_attached(self) -> Steps[None]:
-        """Deletes the replies and the paused run of a conversation, which a cluster that holds disk format 9 leaves
-        when it deletes the log. Usually there are none, which costs no write."""
-        try:
-            found = dict((yield from read_pages(attachments.candidates(self.name), lambda pair: pair)))
-        except (Forbidden, InvalidRequest):
-            # The token is for this log alone, or the name is too long to have any.
-            return
-        for call in attachments.deletions(self.name, found):
-            yield from read_pages(call, lambda _: None)
 
     def pop(
         self, lease: Claim | str | None, check: Callable[[Entry], None] | None = None, revision: int | None = None

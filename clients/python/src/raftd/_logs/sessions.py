@@ -2,22 +2,13 @@
 
 from dataclasses import dataclass, field
 from datetime import datetime
-from enum import Enum
 from functools import partial
 from typing import Any, Literal, get_args
 
 from .._base.errors import Conflict, NotFound
 from .._base.json import loads
+from .._core.arguments import Unset
 from .._http.messages import Answer, Call, Page, Request, json_request, paged, paged_deletion, query, segment, thing
-
-
-class Unset(Enum):
-    """An argument that was not given, where None means something else."""
-
-    UNSET = "unset"
-
-
-UNSET = Unset.UNSET
 
 Order = Literal["name", "changed"]
 

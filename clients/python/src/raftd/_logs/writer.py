@@ -7,17 +7,15 @@ from contextlib import contextmanager, suppress
 from math import inf
 from typing import Any
 
-from .._base.cancellation import shielded
 from .._base.errors import LogClosed, RaftdError
-from .._base.tasks import Interrupter, Monitor, let_others_run, running
-from .._core.arguments import check
+from .._base.tasks import Interrupter, Monitor, let_others_run, running, shielded
+from .._core.arguments import Unset, check
 from .._core.claims import Lease
 from .._core.transport import Transport
 from .._leases.holding import holding
 from .._leases.requests import Terms
 from .backlog import Backlog, Batch
 from .binding import Binding
-from .sessions import Unset
 from .writes import Write, closure, encoded, message_of
 
 

@@ -8,11 +8,11 @@ from typing import Any, TypeVar
 
 from .._base import json as _json
 from .._base.errors import Conflict, SessionChanged
-from .._core.arguments import check, list_of
+from .._core.arguments import UNSET, Unset, check, list_of
 from .._http.messages import Answer, Call, Request, query
 from .._kv.keys import if_revision
 from .._kv.transactions import Operation
-from .sessions import UNSET, Closure, SessionInfo, Unset, info_of, path_of, time_of
+from .sessions import Closure, SessionInfo, info_of, path_of, time_of
 
 T = TypeVar("T")
 

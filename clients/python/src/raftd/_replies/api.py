@@ -11,12 +11,11 @@ from typing import Any, ClassVar, Literal, Self
 
 from .._base.errors import LeaseLost, RaftdError, ReplyError, Unavailable
 from .._base.tasks import CallOrder, let_others_run, running_if_cancellable
-from .._core.arguments import check, list_of, names_of
+from .._core.arguments import UNSET, Unset, check, list_of, names_of
 from .._core.claims import Lease
 from .._core.transport import Transport
 from .._kv.transactions import Delete, Put
 from .._leases.requests import Terms, this_process
-from .._logs.sessions import UNSET, Unset
 from .._logs.writer import Writer, writing
 from .._logs.writes import Message, Write, messages_of
 from .._watch import changes

@@ -6,6 +6,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any, TypeVar
 
+from .._base.errors import Forbidden, InvalidRequest
+from .._core.steps import Steps, read_pages
 from .._http.messages import Answer, Call, Page
 from .._logs import sessions, writes
 from .._logs.sessions import ATTACHED, PAUSED, Order, SessionInfo, has_attachment_name
@@ -53,6 +55,18 @@ def deletions(conversation: str, found: Mapping[str, bool]) -> list[Call[Page[in
     if replies and all(found[name] for name in replies):
         return [*calls, sessions.delete_prefix(f"{pointer}/")]
     return calls + [delete(name) for name in replies if found[name]]
+
+
+def delete_attached(conversation: str) -> Steps[None]:
+    """Deletes the replies and the paused run of a conversation, which a cluster that holds disk format 9 leaves when it
+    deletes the log. Usually there are none, which costs no write."""
+    try:
+        found = dict((yield from read_pages(candidates(conversation), lambda pair: pair)))
+    except (Forbidden, InvalidRequest):
+        # The token is for this log alone, or the name is too long to have any.
+        return
+    for call in deletions(conversation, found):
+        yield from read_pages(call, lambda _: None)
 
 
 def _listing(

@@ -7,11 +7,12 @@ index at the `end` of the conversation. Without a record, as after a worker's de
 from dataclasses import replace
 from typing import Any
 
+from .._core.arguments import UNSET
 from .._core.steps import Steps, answer_to
 from .._kv import keys
 from .._logs import sessions
 from .._logs.operations import Log
-from .._logs.sessions import UNSET, Entry, SessionInfo
+from .._logs.sessions import Entry, SessionInfo
 from .._logs.views import SessionContents
 from .._logs.writes import Write
 from . import layout as replies

@@ -1,17 +1,16 @@
-"""A queue's routes, and the keys (docs/reference/jobs.md) with which a reply queues its job in the same write."""
+"""The keys (docs/reference/jobs.md) with which a reply queues its job in the same write."""
 
 import json
 import time
-from dataclasses import replace
 from typing import Any
 
 from .._base import json as _json
+from .._base.pickles import stored_in
 from .._core.arguments import check
-from .._http.lanes import Lane
-from .._http.messages import Answer, Call, Request, segment
 from .._kv.transactions import Delete, Put
 
 
+@stored_in("raftd._jobs.layout")
 class Layout:
     def __init__(self, name: str):
         check(queue_name=name)
@@ -21,20 +20,6 @@ class Layout:
         root = "queues/" + name + "/"
         self.jobs, self.failed = root + "jobs/", root + "failed/"
         self.ready, self.delayed, self.running = root + "live/ready/", root + "live/delayed/", root + "live/running/"
-
-    def call(self, method: str, route: str, body: str = "", headers: dict[str, str] | None = None) -> Call[Any]:
-        """Its result is the response's JSON."""
-        path = f"/v1/queues/{segment(self.name)}{route}"
-        headers = {"Content-Type": "application/json"} if body else headers or {}
-        return Call(Request(f"{method} {path}", method, path, headers, body.encode()), Answer.json)
-
-    def claim(self, members: dict[str, Any]) -> Call[Any]:
-        """It does not queue behind other calls. A wait is not a write, and returns the error `upgrade_pending`."""
-        call = self.call("POST", "/claim", json.dumps(members))
-        call.request.lane = Lane.WATCH
-        if wait := members.get("wait"):
-            return replace(call, wait=wait, needs_key=False, accepts=lambda a: a.error["code"] == "upgrade_pending")
-        return call
 
 
 class NewJob:

@@ -19,13 +19,14 @@ from .._base.errors import (
     SessionChanged,
     Unavailable,
 )
+from .._core.arguments import UNSET
 from .._core.claims import Lease, claim_for
 from .._core.steps import Retries, Steps, answer_to
 from .._kv import keys
 from .._leases import requests as leases
 from .._logs import writes
 from .._logs.operations import Log
-from .._logs.sessions import UNSET, SessionInfo
+from .._logs.sessions import SessionInfo
 from .._logs.views import SessionContents, head_of
 from .._logs.writes import Inspection, Message, Write, closure
 from . import layout as replies

@@ -4,9 +4,9 @@ from contextlib import suppress
 from dataclasses import replace
 
 from .._base.errors import Forbidden
+from .._core.arguments import UNSET, Unset
 from .._core.steps import Steps
 from .._logs.operations import Log
-from .._logs.sessions import UNSET, Unset
 from .._logs.views import SessionContents
 from .._logs.writes import Write, encoded
 from . import layout as replies

@@ -5,13 +5,14 @@
 from dataclasses import replace
 from typing import Generic, Self
 
+from .._core.addresses import READINESS
 from .._core.failover import Reply, Send
 from .._core.streams import Stream
 from .._core.transport import Transport
 from .._http.deadlines import Deadline
 from .._http.lanes import Lane
 from .._http.messages import Answer
-from .changes import READINESS, Changes
+from .changes import Changes
 from .events import E
 
 

@@ -14,12 +14,6 @@ from .._logs.sessions import RECORDS
 from . import events
 from .events import E, Event, KeyChange, Readers, SessionAppend, SessionExtend
 
-SILENCE_SECONDS = 15.0
-"""raftd says something every ten seconds. A node that is silent for longer is given up."""
-
-READINESS = Request("ask for readiness", "GET", "/readyz")
-"""Goes before each watch."""
-
 
 class Changes(Generic[E]):
     def __init__(

@@ -10,7 +10,7 @@ import claude_agent_sdk as claude
 
 from .. import ReplyError
 from .._adapters.conversations.run import Run
-from .._leases.holding_async import despite_cancellation
+from .._base.tasks_async import despite_cancellation
 from .._replies.layout import tool_call, tool_result
 from ._mirror import Mirror
 from ._subagents import Call, report

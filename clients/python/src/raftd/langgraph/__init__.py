@@ -25,3 +25,8 @@ __all__ = [
     "stream_reply",
     "thread_replies",
 ]
+
+for _class in (AsyncRaftdSaver, RaftdSaver, RaftdStore, UserThreads):
+    # Where programs import it from, for messages.
+    _class.__module__ = __name__
+del _class

@@ -24,7 +24,7 @@ from .. import InvalidRequest, RaftdError, ReplyError
 from .._adapters.conversations.output import Item
 from .._adapters.conversations.run import Run
 from .._adapters.frameworks import unsupported
-from .._leases.holding_async import despite_cancellation
+from .._base.tasks_async import despite_cancellation
 from .._logs.stages import is_too_large
 from .._replies.pending import Pending
 from . import _internals as internals

@@ -9,7 +9,7 @@ from typing import Any, cast
 from agents import Agent, RunResultStreaming, StreamEvent
 
 from .._adapters.conversations.run import Run
-from .._leases.holding_async import despite_cancellation
+from .._base.tasks_async import despite_cancellation
 from ._guardrails import Guardrails
 from ._items import public
 

@@ -8,7 +8,7 @@ from typing import Any
 from agents.memory import OpenAIResponsesCompactionSession, Session
 
 from .. import AsyncSession, LogClosed, Message, SessionInfo
-from .._leases.holding_async import despite_cancellation
+from .._base.tasks_async import despite_cancellation
 from .._logs.writes import Write, changed
 from .._replies.ciphers import Cipher
 from .._replies.layout import log_name

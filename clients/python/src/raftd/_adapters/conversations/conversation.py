@@ -5,6 +5,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..._base.errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
+from ..._core.arguments import UNSET, Unset
 from ..._core.claims import Claim
 from ..._core.steps import Retries, Steps, fenced
 from ..._core.transport_async import AsyncTransport
@@ -12,9 +13,10 @@ from ..._http.messages import Call, named, new_key
 from ..._kv.transactions import Delete, Put
 from ..._logs import writes
 from ..._logs.operations import Log
-from ..._logs.sessions import UNSET, Entry, Unset
+from ..._logs.sessions import Entry
 from ..._logs.views import KnownIds, View
 from ..._logs.writes import Message, StaleStage, Write, WriteResult, messages_of
+from ..._replies.attachments import delete_attached
 from .history import History
 
 Head = tuple[int, int, int]
@@ -154,7 +156,7 @@ class Conversation:
         existed = await self._transport.call(writes.delete(self.name, None, attached=True), self._lease())
         self._history.forget()
         self.forget()
-        await self._transport.run(self._log.delete_attached())
+        await self._transport.run(delete_attached(self.name))
         return existed
 
     def forget(self) -> None:

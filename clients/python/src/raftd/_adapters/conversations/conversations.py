@@ -12,11 +12,11 @@ from urllib.parse import quote, unquote
 from weakref import WeakValueDictionary
 
 from ..._base.errors import RaftdError
+from ..._base.tasks_async import despite_cancellation
 from ..._client.api_async import AsyncClient
 from ..._core.arguments import check
 from ..._core.claims import Claim, Lease
 from ..._http.messages import Answer, Call, Page
-from ..._leases.holding_async import despite_cancellation
 from ..._logs import sessions
 from ..._logs.sessions import SessionInfo
 from ..._replies.layout import pointer_log

@@ -7,7 +7,7 @@ from contextlib import AbstractAsyncContextManager, nullcontext
 from typing import Any
 from weakref import WeakValueDictionary
 
-from ..._leases.holding_async import despite_cancellation
+from ..._base.tasks_async import despite_cancellation
 from .journal import Journal
 from .parts import Parts
 

@@ -10,8 +10,7 @@ from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import CheckpointTuple, empty_checkpoint
 
 from ..._adapters.copying.stores import in_thread
-from .._legacy_keys.migration import threads_on_keys
-from .._saver.listing import threads_in_logs
+from .._saver.listing import all_threads
 from .._saver.saver import RaftdSaver
 
 UNSTREAMED = {"PostgresSaver", "AsyncPostgresSaver"}
@@ -22,8 +21,7 @@ PAGE_CHECKPOINTS = 250
 async def thread_ids(saver: Any) -> list[str]:
     if isinstance(saver, RaftdSaver):
         # In this order, a concurrent migration hides no thread.
-        on_keys = await saver._runner.arun(threads_on_keys(None))
-        return on_keys + [thread for _, thread in await saver._runner.arun(threads_in_logs())]
+        return await saver._runner.arun(all_threads())
     lenient = copy(saver)
     lenient.serde = _Lenient(saver.serde)
     found: dict[str, None] = {}

@@ -10,6 +10,7 @@ from langgraph.checkpoint.base import Checkpoint
 
 from ... import KeyValue, Missing, NotFound, Put, RaftdError, RevisionIs
 from .._common import keys
+from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import Address
 from .._common.steps import Change, Overtaken, Steps, apply, read, read_all, read_revisions
 from .._log.appending import Appender, Draft, Value
@@ -25,7 +26,7 @@ from .._log.tails import Tail, read_tail
 from .deleting import delete_thread, read_marks
 from .expiry import holds
 from .reading import packed, read_index, read_part, read_stored
-from .records import SavedCheckpoint, SharedValue, Summary
+from .records import SharedValue, Summary
 from .turns import Turn, in_deletion_turn
 
 

@@ -4,11 +4,11 @@ from collections.abc import Collection
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
+from .._common.checkpoints import rebuilt_channels
 from .._common.keys import Address
 from .._common.steps import Steps
 from .prefetch import Prefetch
 from .reading import read_stored
-from .records import SavedCheckpoint
 
 
 def needed(serde: SerializerProtocol, tips: Collection[Address]) -> Steps[set[Address]]:
@@ -32,10 +32,3 @@ def needed(serde: SerializerProtocol, tips: Collection[Address]) -> Steps[set[Ad
             address = address.at(saved["parent"])
         kept |= chain
     return kept
-
-
-def rebuilt_channels(saved: SavedCheckpoint) -> set[str]:
-    """The delta channels that were written to, and whose value is not in this checkpoint."""
-    checkpoint = saved["checkpoint"]
-    counted = set(saved["metadata"].get("counters_since_delta_snapshot") or ())
-    return (counted & checkpoint["channel_versions"].keys()) - checkpoint["channel_values"].keys()

@@ -10,13 +10,14 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from ... import KeyValue, NotFound
 from ..._kv import keys as kv
 from .._common import keys
+from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import Address
 from .._common.steps import Overtaken, Steps, answer_to, read, read_all, read_revisions, repeated, scan
 from .._common.versions import convert_numbers
 from .._common.writes import Write, pending
 from . import heaps
 from .prefetch import Prefetch
-from .records import Head, Record, SavedCheckpoint, SharedValue, Summary, head_or_summary
+from .records import Head, Record, SharedValue, Summary, head_or_summary
 
 if TYPE_CHECKING:
     from langgraph.checkpoint.base import DeltaChannelHistory

@@ -6,9 +6,7 @@ The line is never encrypted, so that a thread can be copied and deleted without 
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypedDict
-
-from langgraph.checkpoint.base import Checkpoint, CheckpointMetadata
+from typing import Any, NamedTuple
 
 from ... import KeyValue, RaftdError
 from .._common import keys
@@ -16,14 +14,6 @@ from .._common.keys import Address
 
 MARK = "needs_raftd_0.4"
 """A member of heads and summaries. Release 0.3 fails at a member that it does not know, and names it."""
-
-
-class SavedCheckpoint(TypedDict):
-    """The content of a state. It lacks the shared values, and the metadata if the summary has them."""
-
-    checkpoint: Checkpoint
-    metadata: CheckpointMetadata
-    parent: str | None
 
 
 @dataclass(frozen=True)

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 
 from ... import NotFound
+from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import HEAD, Address
 from .._common.steps import Steps
 from .._common.versions import convert_numbers
 from .._common.writes import Write, merged, pending
-from .._legacy_keys.records import SavedCheckpoint
 from .codec import Codec
 from .entries import Record, id_hash, namespace_hash
 from .segments import Segment

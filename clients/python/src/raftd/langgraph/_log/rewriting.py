@@ -7,8 +7,8 @@ from ... import Delete, RevisionIs, SessionChanged
 from ..._logs import writes
 from ..._logs.writes import Write
 from .._common import keys
+from .._common.checkpoints import rebuilt_channels
 from .._common.steps import Change, Overtaken, Steps, answer_to, apply, attempt, batches, read, read_revisions
-from .._legacy_keys.pruning import rebuilt_channels
 from .appending import Appender, Draft
 from .codec import Codec
 from .committing import LOSSES_BEFORE_PAUSE, commit

@@ -14,8 +14,9 @@ from langchain_core.runnables.config import merge_configs
 from langgraph.errors import GraphBubbleUp
 from langgraph.types import Command
 
-from ..._leases.holding_async import despite_cancellation
-from . import messages, nodes, path_of
+from ..._base.tasks_async import despite_cancellation
+from .._saver.guarding import path_of
+from . import messages, nodes
 from ._internals import direct_text_call, stores_its_model
 from .messages import text_of
 

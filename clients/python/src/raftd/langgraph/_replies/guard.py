@@ -3,7 +3,7 @@
 LangGraph takes every resumption for the permission to pass a breakpoint. A subgraph that code calls is unknown until it
 reads from the saver, so the saver calls the guard in the run's config."""
 
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Container, Mapping
 from contextvars import Context, ContextVar
 from dataclasses import dataclass, field
 from re import Pattern
@@ -22,12 +22,11 @@ from ..._adapters.frameworks import unsupported
 from ..._core.cluster import Cluster
 from .._common.internals import NO_TASK, PARENTS, RESUMING, calling_graph, stop_resuming
 from .._common.steps import Steps
-from . import messages, path_of
+from .._saver.guarding import Read, path_of
+from . import messages
 
 REPLY = "raftd_reply"
 """In the metadata of a checkpoint: the id of the reply whose run wrote it."""
-
-Read = Callable[[RunnableConfig], Steps[CheckpointTuple | None]]
 
 
 class Calls(BaseCallbackHandler):

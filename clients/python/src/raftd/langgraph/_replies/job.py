@@ -10,7 +10,8 @@ from langgraph.errors import GraphInterrupt
 
 from ... import Lease
 from ..._adapters.conversations.run import Run
-from . import GUARD, decisions
+from .._saver.guarding import GUARD
+from . import decisions
 from .answer import Answer
 from .events import Events, messages_of
 from .guard import REPLY, Calls, Guard

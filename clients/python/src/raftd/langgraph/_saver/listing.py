@@ -14,6 +14,7 @@ from ... import SessionInfo
 from ..._logs import sessions
 from .._common import keys
 from .._common.steps import Overtaken, Steps, at_once, read, read_pages
+from .._legacy_keys.migration import threads_on_keys
 from .._legacy_keys.search import Search as KeysSearch
 from .._log.codec import Codec
 from .._log.ownership import KEYS_ONLY
@@ -150,6 +151,10 @@ class ThreadListing:
     def _first_of_log(self, tail: Tail) -> Steps[Found | None]:
         self._resume = Search(Reader(tail, self._codec), self._query).next
         return self._resume()
+
+
+def all_threads() -> Steps[list[str]]:
+    return (yield from threads_on_keys(None)) + [thread for _, thread in (yield from threads_in_logs())]
 
 
 def threads_in_logs() -> Steps[list[tuple[int, str]]]:

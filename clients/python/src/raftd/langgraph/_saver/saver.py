@@ -31,7 +31,7 @@ from .._log.codec import Codec
 from .._log.committing import LOGS
 from .._log.ownership import thread_info
 from .._log.sizes import Sizes
-from .._replies import GUARD, guarded_settings
+from .guarding import GUARD, RunGuard, guarded_settings
 from .layouts import Layouts
 from .listing import Listing
 from .results import has_result, note_checkpoint, note_task
@@ -40,8 +40,6 @@ from .user import UserThreads
 
 if TYPE_CHECKING:
     from langgraph.checkpoint.base import DeltaChannelHistory
-
-    from .._replies.guard import Guard
 
 
 class RaftdSaver(BaseCheckpointSaver[str]):
@@ -258,7 +256,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         self._sweeper.start()
         read = partial(self._threads.get, self.serde)
         if settings := guarded_settings(config):
-            guard: Guard = settings[GUARD]
+            guard: RunGuard = settings[GUARD]
             return (yield from guard.load(config, settings, read))
         # LangGraph would start the graph with an empty state, and a rejected write would not stop its nodes.
         address = Address.of_config(config)
@@ -268,7 +266,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _begin_write(self, config: RunnableConfig) -> Lease | str | None:
         self._sweeper.start()
-        guard: Guard | None = (guarded_settings(config) or {}).get(GUARD)
+        guard: RunGuard | None = (guarded_settings(config) or {}).get(GUARD)
         if self._lease is None and guard and self._runner.cluster.has_access_of(guard.cluster):
             return guard.lease
         return self._lease_of(Address.of_config(config).thread)

@@ -11,6 +11,7 @@ from langgraph.checkpoint.serde.types import INTERRUPT
 from ... import ConversationInfo, ConversationPage, SessionChanged, SessionInfo
 from ..._adapters.conversations import unescaped
 from ..._adapters.conversations.user import TITLE, check_page, remove_jobs
+from ..._base.pickles import stored_in
 from ..._core.arguments import check
 from ..._kv import keys as kv
 from ..._logs import sessions, views
@@ -27,6 +28,7 @@ from .._log.tails import Tail
 from .threads import Threads, delete_replies
 
 
+@stored_in("raftd.langgraph._user")
 @dataclass(frozen=True)
 class PendingInterrupt:
     """An interrupt that waits for a person. It has the fields `thread_id`, `id` and `value`, which the node has passed
