@@ -17,6 +17,7 @@ CLIENT = REPOSITORY / "clients" / "python" / "src" / "raftd"
 FILES = [
     "_client/api",
     "_client/session",
+    "_core/executor",
     "_core/streams",
     "_core/transport",
     "_heaps/api",
@@ -36,6 +37,7 @@ FILES = [
 NAMES = {
     "AbstractAsyncContextManager": "AbstractContextManager",
     "AsyncClient": "Client",
+    "AsyncExecutor": "Executor",
     "AsyncFailedJob": "FailedJob",
     "AsyncFollower": "Follower",
     "AsyncHeap": "Heap",
@@ -50,6 +52,7 @@ NAMES = {
     "aclose": "close",
     "adrain": "drain",
     "anext": "next",
+    "arun": "run",
     "asyncio": "time",
 }
 HEAD = "# Generated from {name} by scripts/lib/sync_client.py: edit that.\n\n"

@@ -18,8 +18,9 @@ from raftd import (
     Unavailable,
     WrongAddress,
 )
-from raftd._core.failover import Failure, Reply, Send, attempts
+from raftd._core.failover import Failure, Result, attempts
 from raftd._core.nodes import Nodes
+from raftd._core.steps import Send
 from raftd._http.messages import Answer, Call
 from raftd._kv import keys as _keys
 from servers import VERSION
@@ -46,10 +47,10 @@ class Trial:
         self.sent: list[Send] = []
         self._nodes = Nodes(URLS, random)
 
-    def run(self, call: Call[T], replies: Iterable[Reply], seconds_each: float = 0.0) -> T:
+    def run(self, call: Call[T], replies: Iterable[Result], seconds_each: float = 0.0) -> T:
         waiting = list(replies)
 
-        def send(step: Send) -> Reply:
+        def send(step: Send) -> Result:
             self.sent.append(step)
             self.clock.now += min(seconds_each, step.timeout)
             return waiting.pop(0) if len(waiting) > 1 else waiting[0]
@@ -63,7 +64,7 @@ def trial(random: Random) -> Trial:
 
 
 @pytest.mark.parametrize("first", [REFUSED, BROKEN, refusal(503), refusal(504), refusal(502), refusal(429)])
-def test_another_node_is_asked_at_once(trial: Trial, first: Reply) -> None:
+def test_another_node_is_asked_at_once(trial: Trial, first: Result) -> None:
     assert trial.run(PUT, [first, WRITTEN]) == 7
     assert trial.sent[0].node is not trial.sent[1].node
     assert trial.clock.now == 100.0
@@ -122,7 +123,7 @@ def test_the_wish_for_a_pause_is_respected(trial: Trial) -> None:
         ([refusal(503), refusal(401)], False),
     ],
 )
-def test_an_error_says_whether_a_write_may_have_happened(trial: Trial, replies: list[Reply], is_unknown: bool) -> None:
+def test_an_error_says_whether_a_write_may_have_happened(trial: Trial, replies: list[Result], is_unknown: bool) -> None:
     with pytest.raises(RaftdError, match="^put key: ") as caught:
         trial.run(PUT, replies)
     assert caught.value.outcome_unknown == is_unknown
@@ -202,7 +203,7 @@ def test_an_error_of_a_proxy_is_no_older_node(trial: Trial, status: int, kind: t
 def test_an_attempt_that_is_cut_short_hides_no_reason(random: Random) -> None:
     clock, first = Clock(), [REFUSED]
 
-    def send(step: Send) -> Reply:
+    def send(step: Send) -> Result:
         clock.now += 0.0 if first else TIMEOUT
         return first.pop() if first else Failure("no connection in time", was_sent=False)
 

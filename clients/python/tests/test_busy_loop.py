@@ -9,7 +9,8 @@ from uuid import uuid4
 
 import pytest
 from raftd import AsyncClient, Client, LeaseLost, Unavailable
-from raftd._core.failover import LONGEST_TIMEOUT, Failure, Reply, Send
+from raftd._core.failover import LONGEST_TIMEOUT, Failure, Result
+from raftd._core.steps import Send
 from raftd._kv.keys import put
 from servers import Request, Response, serving
 from testbed.node import Node
@@ -110,7 +111,7 @@ def test_pauses_do_not_let_a_retry_outlive_its_idempotency_key(was_sent: bool, c
     cluster = Client("http://127.0.0.1:1", timeout=10)._transport.cluster
     cluster.clock = clock
 
-    def fail(step: Send) -> Reply:
+    def fail(step: Send) -> Result:
         steps.append(step)
         clock.now += 32
         step.pauses.add(30)

@@ -18,8 +18,9 @@ from unittest.mock import Mock as Mocked
 import pytest
 from raftd import AsyncClient, Client
 from raftd._base.sources import Source
-from raftd._core.failover import Failure, Send
+from raftd._core.failover import Failure
 from raftd._core.nodes import Node
+from raftd._core.steps import Send
 from raftd._core.streams import Stream as BlockingStream
 from raftd._core.streams_async import Stream
 from raftd._http.messages import Request

@@ -10,7 +10,7 @@ import raftd
 from raftd import Client
 from raftd._client.purge import purge
 from raftd._core import cluster as _cluster
-from raftd._core.failover import Send
+from raftd._core.steps import Send
 from raftd._http.messages import Answer
 from servers import VERSION
 from testbed.cluster import Cluster

@@ -11,8 +11,9 @@ from threading import Event, Thread
 
 import pytest
 from raftd import Client, RaftdError, Unavailable, __version__
-from raftd._core.failover import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
+from raftd._core.failover import MOST_BROKEN_TRANSFERS, Failure, Result, attempts
 from raftd._core.nodes import Nodes
+from raftd._core.steps import Send
 from raftd._heaps.contents import Download
 from raftd._http.deadlines import Deadline
 from virtual import Clock, carry_out, use_clock
@@ -90,7 +91,7 @@ def test_only_checked_contents_replace_a_file(client: Client, tmp_path: Path) ->
 def test_a_long_transfer_is_tried_again_but_not_for_ever(random: Random) -> None:
     clock, sent = Clock(), []
 
-    def send(step: Send) -> Reply:
+    def send(step: Send) -> Result:
         sent.append(step)
         assert len(sent) < 100
         clock.now += 60

@@ -6,7 +6,8 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 from raftd import Holder, LeaseHeld
 from raftd._core.cluster import Cluster
-from raftd._core.failover import Failure, Reply, Send
+from raftd._core.failover import Failure, Result
+from raftd._core.steps import Send
 from raftd._http.messages import Answer
 from raftd._leases.requests import Terms
 from raftd._leases.waits import Asking, next_holder
@@ -29,7 +30,7 @@ class Nodes:
         self._silent: set[str] = set()
         self._silent_count = (count - 1) // 2
 
-    def send(self, step: Send) -> Reply:
+    def send(self, step: Send) -> Result:
         if len(self._silent) < self._silent_count:
             self._silent.add(step.node.url)
         wait = self._wait(step)

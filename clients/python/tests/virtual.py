@@ -7,7 +7,8 @@ from typing import Any, TypeVar
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._core.failover import LONGEST_TIMEOUT, Attempts, Reply, Send
+from raftd._core.failover import LONGEST_TIMEOUT, Result
+from raftd._core.steps import Send, Steps, Wait
 
 T = TypeVar("T")
 C = TypeVar("C", Client, AsyncClient)
@@ -74,9 +75,9 @@ def ignoring_stalls(client: C) -> C:
     return client
 
 
-def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]) -> T:
+def carry_out(attempts: Steps[T], clock: Clock, send: Callable[[Send], Result]) -> T:
     """What a transport does. `send` moves the clock on by the time that a reply takes."""
-    reply: Reply = None
+    reply: Result | None = None
     while True:
         try:
             step = attempts.send(reply)
@@ -86,5 +87,6 @@ def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]
         if isinstance(step, Send):
             reply = send(step)
         else:
+            assert isinstance(step, Wait)
             clock.now += step.seconds
             reply = None

@@ -1,6 +1,6 @@
 """Each adapter's tests and generated agents, on the oldest and the newest release of its framework.
 
-Once the newest has passed, pin it in pyproject.toml and name it in raftd/_frameworks.py."""
+Once the newest has passed, pin it in pyproject.toml and name it in raftd/_adapters/frameworks.py."""
 
 import os
 import re

@@ -5,7 +5,7 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
-from raftd._core.failover import Wait
+from raftd._core.steps import Wait
 from raftd._http.messages import Answer
 from raftd.langgraph import RaftdSaver
 

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 import pytest
 from raftd import Conflict, NotFound
-from raftd._core.failover import Wait
+from raftd._core.steps import Wait
 from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient

@@ -1,10 +1,10 @@
 """Makes the files that a run writes depend on its lease. Tools get no lease, so it travels in the run's context."""
 
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from os import getpid
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from .._base.errors import Forbidden, LeaseLost
 from .._core.claims import Lease, with_header
@@ -57,9 +57,7 @@ class Fence:
         fence = _current.get()
         return fence if fence and fence._process == getpid() and cluster.has_access_of(fence._cluster) else None
 
-    def write(
-        self, call: Call[T], send: Callable[[Call[T]], Generator[Call[Any], Any, U]]
-    ) -> Generator[Call[Any], Any, U]:
+    def write(self, call: Call[T], send: Callable[[Call[T]], Steps[U]]) -> Steps[U]:
         """Raises LeaseLost if the run has lost its lease without finishing."""
         if not self.is_lifted:
             try:

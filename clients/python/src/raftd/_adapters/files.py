@@ -12,7 +12,7 @@ import json
 import logging
 import re
 from collections import deque
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -24,7 +24,7 @@ from typing import Any, Literal, TypeVar
 from .._base.errors import Conflict, Forbidden, NotFound, RaftdError, Unavailable, WrongAddress
 from .._base.sources import Source
 from .._core.cluster import Cluster
-from .._core.steps import answer_to, read_pages, unless
+from .._core.steps import Steps, answer_to, read_pages, unless
 from .._heaps import contents
 from .._heaps.contents import ListedHeap
 from .._http.messages import Call, Page
@@ -35,7 +35,6 @@ from .fence import Fence
 
 T = TypeVar("T")
 U = TypeVar("U")
-Calls = Generator[Call[Any], Any, T]
 Closing = Literal["none", "closable", "all"]
 """Which uploads a sweep closes, if their heap has arrived."""
 
@@ -85,7 +84,7 @@ class File:
     def record(self, members: Mapping[str, Any]) -> bytes:
         return json.dumps({FILE_MEMBER: self.id, **members}, separators=(",", ":")).encode()
 
-    def load(self) -> Calls[bytes | None]:
+    def load(self) -> Steps[bytes | None]:
         """None if the file was replaced or deleted. Raises NotFound if only its heap is missing."""
         content = yield from download(self.heap)
         if content is None and File.of((yield kv.get(self.key))) == self:
@@ -114,7 +113,7 @@ class Files:
         """These files, with the fence of the calling run."""
         return replace(self, fence=Fence.of(cluster))
 
-    def upload(self, key: str, source: Source, *flags: Put) -> Calls[File]:
+    def upload(self, key: str, source: Source, *flags: Put) -> Steps[File]:
         """Stores the flags, and then a heap for `commit`. First it frees what killed writers have left."""
         yield from _check_access(key)
         with deferring_cleanup():
@@ -138,7 +137,7 @@ class Files:
         operations: Sequence[Operation],
         added: File | None = None,
         removed: Sequence[File] = (),
-    ) -> Calls[bool]:
+    ) -> Steps[bool]:
         """Changes records if the conditions hold, and then frees the removed files. Raises UploadClosed, and
         LeaseLost."""
         if removed and not added:
@@ -163,14 +162,14 @@ class Files:
             raise UploadClosed(f"write {added.key}: the upload took too long, or an erasure has removed it. Retry.")
         return result.succeeded
 
-    def abort(self, file: File, cause: RaftdError) -> Calls[None]:
+    def abort(self, file: File, cause: RaftdError) -> Steps[None]:
         """Frees an upload unless it was committed. During an outage, that is left to `collect`."""
         if not isinstance(cause, Unavailable):
             with deferring_cleanup():
                 yield self._closing(file.heap)
                 yield from self._delete_if_garbage(file.heap)
 
-    def collect(self) -> Calls[None]:
+    def collect(self) -> Steps[None]:
         """Deletes the garbage that has markers, as far as the token allows."""
         keys = yield from self._upload_keys(self.records)
         for key in sorted(keys):
@@ -178,26 +177,26 @@ class Files:
                 with suppress(Forbidden):
                     yield from self._delete_if_garbage(self.records + key.removeprefix(self.uploads))
 
-    def sweep(self, prefix: str) -> Calls[None]:
+    def sweep(self, prefix: str) -> Steps[None]:
         """Deletes the garbage of the records with this prefix, with or without markers, as far as the token allows."""
         return Sweep(self, prefix).finish()
 
-    def erase(self) -> Calls[None]:
+    def erase(self) -> Steps[None]:
         """Deletes all these files, including those that are being uploaded."""
         yield from _check_access(self.records)
         for prefix in (self.uploads, self.records):
             yield from read_pages(kv.delete_prefix(prefix), lambda _: None)
         yield from self.sweep(self.records)
 
-    def _write(self, call: Call[T], send: Callable[[Call[T]], Calls[U]]) -> Calls[U]:
+    def _write(self, call: Call[T], send: Callable[[Call[T]], Steps[U]]) -> Steps[U]:
         return self.fence.write(call, send) if self.fence else send(call)
 
-    def _upload_keys(self, prefix: str) -> Calls[set[str]]:
+    def _upload_keys(self, prefix: str) -> Steps[set[str]]:
         """The first page of those that belong to the records with this prefix."""
         page = yield from unless(lambda each: each.status == 403, kv.revisions(self._marker(prefix), PAGE_KEYS))
         return {key for key, _ in page.items} if page else set()
 
-    def _delete_if_garbage(self, heap: str, closes: Closing = "none") -> Calls[None]:
+    def _delete_if_garbage(self, heap: str, closes: Closing = "none") -> Steps[None]:
         if (match := _HEAP.fullmatch(heap)) is None:
             return
         # The order matters: once the upload is closed, no record can begin to name the heap.
@@ -217,7 +216,7 @@ class Files:
         if not any(file and file.id == id for file in files):
             yield from self._delete(heap)
 
-    def _delete(self, heap: str) -> Calls[None]:
+    def _delete(self, heap: str) -> Steps[None]:
         yield contents.delete(heap, None)
         yield transaction([], [Delete(self._marker(heap))], [])
 
@@ -243,7 +242,7 @@ class Sweep:
         self._heaps: deque[str] = deque()
         self._in_use: set[str] = set()
 
-    def advance(self, records: Sequence[KeyValue]) -> Calls[None]:
+    def advance(self, records: Sequence[KeyValue]) -> Steps[None]:
         """Examines the heaps whose names sort before the last record. A heap's name sorts after its record, unless it
         is shortened."""
         if records:
@@ -251,11 +250,11 @@ class Sweep:
             yield from self._examine(before=records[-1].key)
             self._in_use = {heap for heap in self._in_use if heap >= records[-1].key}
 
-    def finish(self) -> Calls[None]:
+    def finish(self) -> Steps[None]:
         """Examines the remaining heaps."""
         return self._examine(before=None)
 
-    def _examine(self, before: str | None) -> Calls[None]:
+    def _examine(self, before: str | None) -> Steps[None]:
         while self._heaps or self._next_page:
             if not self._heaps:
                 yield from self._list()
@@ -265,7 +264,7 @@ class Sweep:
                 with nullcontext() if self._is_erasure else suppress(Forbidden):
                     yield from self._files._delete_if_garbage(heap, self._closes)
 
-    def _list(self) -> Calls[None]:
+    def _list(self) -> Steps[None]:
         assert self._next_page
         page = None
         if self._is_erasure and not self._has_listed:
@@ -282,7 +281,7 @@ class Sweep:
         self._next_page = page.next if page else None
 
 
-def download(heap: str) -> Calls[bytes | None]:
+def download(heap: str) -> Steps[bytes | None]:
     """None if the heap is gone, or changes meanwhile."""
     content = BytesIO()
     call: Call[Page[bytes]] | None = contents.Download(heap).call()
@@ -295,7 +294,7 @@ def download(heap: str) -> Calls[bytes | None]:
     return content.getvalue()
 
 
-def _check_access(key: str) -> Calls[None]:
+def _check_access(key: str) -> Steps[None]:
     """Raises Forbidden before anything is sent or changed, by deleting a heap that does not exist."""
     call = contents.delete(File(key).heap, None)
     yield replace(call, request=replace(call.request, subject=f"write file {key}"))

@@ -8,8 +8,8 @@ from typing import Any
 from .._base.errors import Conflict, SessionChanged
 from .._client.session_async import AsyncSession
 from .._core.arguments import check, list_of
-from .._core.failover import Wait
-from .._core.steps import Retries
+from .._core.retries import Retries
+from .._core.steps import Wait
 from .._kv.transactions import Delete, Put
 from .._logs.views import SessionContents
 from .._logs.writes import Write

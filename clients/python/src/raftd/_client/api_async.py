@@ -219,7 +219,7 @@ class AsyncClient:
         holder = await self._transport.call(leases.holder(lease, after, 0.0))
         if wait <= 0 or waits.is_next(holder, after):
             return holder
-        return await self._transport.carry_out(waits.next_holder(self._transport.cluster, lease, after, wait))
+        return await self._transport.run(waits.next_holder(self._transport.cluster, lease, after, wait))
 
     def holders(self, prefix: str = "") -> AsyncIterator[Holder]:
         """Iterates over the holders of the leases with this prefix."""
@@ -286,4 +286,4 @@ class AsyncClient:
         check(timeout=timeout)
         if not timeout >= 0:
             raise ValueError(f"timeout must be 0 or more, not {timeout}")
-        await self._transport.carry_out(purge(self._transport.cluster, timeout))
+        await self._transport.run(purge(self._transport.cluster, timeout))

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from .._base.errors import RaftdError, Unavailable
 from .._core.cluster import Cluster
-from .._core.failover import Attempts, Wait
+from .._core.steps import Steps, Wait
 from .._http.messages import Answer, Call, Request, query
 
 POLL_SECONDS = 0.5
@@ -29,7 +29,7 @@ class PurgeIncomplete(RaftdError):
         """Those that are not done. Empty if no node reported the progress."""
 
 
-def purge(cluster: Cluster, timeout: float) -> Attempts[None]:
+def purge(cluster: Cluster, timeout: float) -> Steps[None]:
     deadline = cluster.clock() + timeout
     index = yield from cluster.attempts(_start())
     members: list[PurgeMember] = []

@@ -60,6 +60,9 @@ class Access:
             return b""
         if (known := _known.get()) and known[0] is self:
             return known[1]
+        return self.read_fingerprint()
+
+    def read_fingerprint(self) -> bytes:
         return sha256(self.headers["Authorization"].encode()).digest()
 
     @property
@@ -67,13 +70,16 @@ class Access:
         return callable(self._token)
 
     @contextmanager
-    def knowing(self, fingerprint: bytes | None) -> Iterator[None]:
-        """Within the block, `fingerprint` is this one, if any, and does not call the token function."""
-        outer = _known.set(None if fingerprint is None else (self, fingerprint))
+    def knowing(self, fingerprint: bytes) -> Iterator[None]:
+        """In the block, `fingerprint` is this one or that of `know`, and does not call the token function."""
+        outer = _known.set((self, fingerprint))
         try:
             yield
         finally:
             _known.reset(outer)
+
+    def know(self, fingerprint: bytes) -> None:
+        _known.set((self, fingerprint))
 
     def _read(self, token: Token) -> str:
         if isinstance(token, str):

@@ -9,8 +9,9 @@ from typing import TypeVar
 from .._base.clock import now
 from .._http.messages import Call
 from .access import Access, Token
-from .failover import LONGEST_TIMEOUT, Attempts, attempts
+from .failover import LONGEST_TIMEOUT, attempts
 from .nodes import Node, Nodes
+from .steps import Steps
 from .survey import Surveyor
 
 T = TypeVar("T")
@@ -58,7 +59,7 @@ class Cluster:
         """Whether both are known to reach the same cluster with the same token."""
         return self.access._token == other.access._token and not set(self.urls).isdisjoint(other.urls)
 
-    def attempts(self, call: Call[T], spent: float = 0.0) -> Attempts[T]:
+    def attempts(self, call: Call[T], spent: float = 0.0) -> Steps[T]:
         return attempts(call, self._nodes, min(self.timeout, call.time_limit), self.clock, spent)
 
     def survey_if_due(self) -> None:

@@ -1,19 +1,19 @@
 """One call from its first attempt to its result: which node is asked, what is tried again, and what is an error.
 
-A generator decides and does no I/O. It yields what to do, and gets what came of it. So the same decisions serve both
-clients, and tests need neither a network nor time."""
+It does no I/O, so the same decisions serve both clients, and tests need neither a network nor time."""
 
 import logging
-from collections.abc import Callable, Generator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from .._base.errors import Unavailable, WrongAddress
 from .._http.deadlines import Pauses
-from .._http.messages import Answer, Call, Request, new_key
+from .._http.messages import Answer, Call, new_key
 from . import addresses
 from .nodes import Node, Nodes
 from .refusals import refusal
+from .steps import Send, Steps, Wait
 
 T = TypeVar("T")
 
@@ -28,24 +28,6 @@ MOST_BROKEN_TRANSFERS = 5
 MAY_BE_APPLIED = "The write may have been applied: read before you retry."
 LOOKUP_SECONDS = 2.0
 """The longest wait for a cluster port to name its client port."""
-
-
-@dataclass(slots=True)
-class Send:
-    """Send the request to this node, and come back with an Answer or a Failure."""
-
-    node: Node
-    request: Request
-    timeout: float
-    pauses: Pauses = field(default_factory=Pauses)
-    """Shared by all attempts of the call."""
-
-
-@dataclass(frozen=True)
-class Wait:
-    """Come back after this many seconds, with nothing."""
-
-    seconds: float
 
 
 @dataclass(frozen=True)
@@ -68,13 +50,11 @@ class _Misdirected:
     """True if a node may have applied the request."""
 
 
-Reply = Answer | Failure | None
-Attempts = Generator[Send | Wait, Reply, T]
+Result = Answer | Failure
+"""Of one attempt."""
 
 
-def attempts(
-    call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], float], spent: float = 0.0
-) -> Attempts[T]:
+def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], float], spent: float = 0.0) -> Steps[T]:
     """Asks node after node until one has an answer or time is over. `spent` seconds of it have passed in a queue.
 
     Every attempt of a write has the same Idempotency-Key, the caller's or a new one, so it happens only once."""
@@ -99,32 +79,32 @@ def attempts(
             pauses.add(clock() - ready_at)
             continue
         step = Send(node, request, min(time_left, timeout / len(nodes) + call.wait), pauses)
-        reply = yield from _exchange(step, call, deadline, clock)
-        if isinstance(reply, _Misdirected):
+        result = yield from _exchange(step, call, deadline, clock)
+        if isinstance(result, _Misdirected):
             nodes.failed(node, clock())
             node.needs_check = True
-            is_unknown |= request.is_write and reply.may_have_arrived
-            reason = wrong[node.url] = f"{node.url} {reply.problem}."
+            is_unknown |= request.is_write and result.may_have_arrived
+            reason = wrong[node.url] = f"{node.url} {result.problem}."
             if len(wrong) == nodes.address_count:
                 problems = [*wrong.values(), *([MAY_BE_APPLIED] if is_unknown else [])]
                 raise WrongAddress(f"{request.subject}: {' '.join(problems)}", outcome_unknown=is_unknown)
             _report(node, reason)
             continue
-        if isinstance(reply, Answer) and _is_final(call, reply):
+        if isinstance(result, Answer) and _is_final(call, result):
             nodes.succeeded(node)
-            return _result(call, node, reply, is_unknown)
-        nodes.failed(node, clock(), _retry_after(reply))
-        if reply is not None and reply.moving_seconds and broken_transfers < MOST_BROKEN_TRANSFERS:
+            return _read(call, node, result, is_unknown)
+        nodes.failed(node, clock(), _retry_after(result))
+        if result.moving_seconds and broken_transfers < MOST_BROKEN_TRANSFERS:
             broken_transfers += 1
-            deadline += reply.moving_seconds
-        if isinstance(reply, Answer):
-            reason = said = f"{node.url} responded: {reply.error['error']}"
-            is_unknown |= request.is_write and not (reply.status in NOTHING_DONE and reply.has_version)
-        elif reply is not None:
+            deadline += result.moving_seconds
+        if isinstance(result, Answer):
+            reason = said = f"{node.url} responded: {result.error['error']}"
+            is_unknown |= request.is_write and not (result.status in NOTHING_DONE and result.has_version)
+        else:
             # An attempt that the end of the call has cut short tells less than the one before it.
             if not reason or clock() < deadline + pauses.seconds:
-                reason = f"{node.url}: {reply.reason}"
-            is_unknown |= request.is_write and reply.was_sent
+                reason = f"{node.url}: {result.reason}"
+            is_unknown |= request.is_write and result.was_sent
         if is_unknown:
             # A retry must not outlive its idempotency key.
             pauses.limit(max(0.0, LONGEST_TIMEOUT - timeout))
@@ -138,28 +118,28 @@ def attempts(
     )
 
 
-def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], float]) -> Attempts[Reply | _Misdirected]:
+def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], float]) -> Steps[Result | _Misdirected]:
     """One attempt."""
     if step.node.needs_check:
         if setback := (yield from _check(step)):
             return setback
         step = replace(step, timeout=min(step.timeout, deadline + step.pauses.seconds - clock()))
-    reply = yield step
-    if not isinstance(reply, Answer) or (reply.status < 300 and reply.has_version):
-        return reply
-    if not _is_final(call, reply) or (call.has_fallback and reply.status >= 300):
-        return reply
-    if (problem := addresses.problem_with(step.node.url, step.request, reply)) is None:
-        return reply
-    is_rejection = reply.has_version or (400 <= reply.status < 500 and reply.error["code"])
-    return _Misdirected((yield from _with_client_port(step, reply, problem)), may_have_arrived=not is_rejection)
+    result: Result = yield step
+    if not isinstance(result, Answer) or (result.status < 300 and result.has_version):
+        return result
+    if not _is_final(call, result) or (call.has_fallback and result.status >= 300):
+        return result
+    if (problem := addresses.problem_with(step.node.url, step.request, result)) is None:
+        return result
+    is_rejection = result.has_version or (400 <= result.status < 500 and result.error["code"])
+    return _Misdirected((yield from _with_client_port(step, result, problem)), may_have_arrived=not is_rejection)
 
 
-def _check(step: Send) -> Attempts[Failure | _Misdirected | None]:
+def _check(step: Send) -> Steps[Failure | _Misdirected | None]:
     """None unless the check fails or shows a wrong address."""
-    answer = yield replace(step, request=addresses.CHECK)
+    answer: Result = yield replace(step, request=addresses.CHECK)
     if not isinstance(answer, Answer):
-        return answer and replace(answer, was_sent=False)
+        return replace(answer, was_sent=False)
     if answer.status in RETRIED:
         return Failure(answer.error["error"], was_sent=False)
     if problem := addresses.problem_with_check(step.node.url, answer):
@@ -169,7 +149,7 @@ def _check(step: Send) -> Attempts[Failure | _Misdirected | None]:
     return None
 
 
-def _with_client_port(step: Send, answer: Answer, problem: str) -> Attempts[str]:
+def _with_client_port(step: Send, answer: Answer, problem: str) -> Steps[str]:
     """Adds the right address to the problem of a cluster port."""
     if addresses.is_cluster_port(answer):
         members = yield replace(step, request=addresses.MEMBERS, timeout=min(step.timeout, LOOKUP_SECONDS))
@@ -190,7 +170,7 @@ def _is_final(call: Call[T], answer: Answer) -> bool:
     return not is_retried or call.accepts(answer)
 
 
-def _result(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
+def _read(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
     is_missing = answer.status == 404 and answer.error["code"] == "not_found"
     if not (answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer)):
         raise refusal(call.request, answer, is_unknown or (call.request.is_write and not answer.has_version))
@@ -204,7 +184,7 @@ def _result(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
         ) from error
 
 
-def _retry_after(reply: Reply) -> float:
+def _retry_after(result: Result) -> float:
     """In seconds. A date, which raftd never sends, counts as nothing."""
-    text = reply.headers.get("retry-after", "") if isinstance(reply, Answer) else ""
+    text = result.headers.get("retry-after", "") if isinstance(result, Answer) else ""
     return float(text) if text.isdecimal() else 0.0

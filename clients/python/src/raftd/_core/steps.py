@@ -1,22 +1,43 @@
 """An operation is a generator. It yields a step, is sent the result or thrown the error, and returns its own result.
 
-A transport's `run` executes the steps."""
+Nothing here does I/O: `executor` executes the steps, for programs with and without asyncio."""
 
-from collections.abc import Callable, Generator
-from math import inf
-from random import SystemRandom
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable, Generator
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple, TypeVar
 
-from .._base.errors import Conflict
-from .._http.messages import Answer, Call, Page
+from .._http.deadlines import Pauses
+from .._http.lanes import Lane
+from .._http.messages import Answer, Call, Page, Request
 from .claims import Claim
-from .cluster import Cluster
-from .failover import Wait
+from .nodes import Node
 
 T = TypeVar("T")
 U = TypeVar("U")
 
-MAX_BACKOFF_SECONDS = 0.2
+
+@dataclass(slots=True)
+class Send:
+    """One attempt at one node. Its result is an Answer or a Failure."""
+
+    node: Node
+    request: Request
+    timeout: float
+    pauses: Pauses = field(default_factory=Pauses)
+    """Shared by all attempts of the call."""
+
+
+@dataclass(frozen=True)
+class Wait:
+    seconds: float
+
+
+class Queued(NamedTuple):
+    """Attempts that wait for a place in the lane. They get the seconds of the timeout that this has used up."""
+
+    lane: Lane
+    attempts: Callable[[float], "Steps[Any]"]
 
 
 class Fenced(NamedTuple):
@@ -32,20 +53,32 @@ class Cleanup(NamedTuple):
     call: Call[Any]
 
 
-Step = Call[Any] | Fenced | Cleanup | Wait | Callable[[], object]
+class Task(ABC):
+    """A step that waits for other calls of this process. It runs steps of its own with `execute`."""
+
+    @abstractmethod
+    def run(self, execute: Callable[["Steps[None]"], None]) -> None: ...
+
+    @abstractmethod
+    async def arun(self, execute: Callable[["Steps[None]"], Awaitable[None]]) -> None: ...
+
+
+Step = Call[Any] | Fenced | Cleanup | Send | Queued | Wait | Task | Callable[[], object]
 """A function is work that may block."""
 Steps = Generator[Step, Any, T]
 
 
-def answer_to(call: Call[T]) -> Generator[Call[T], T, T]:
-    return (yield call)
+def answer_to(call: Call[T]) -> Steps[T]:
+    result: T = yield call
+    return result
 
 
-def fenced(call: Call[T], lease: Claim | str | None) -> Generator[Fenced, T, T]:
-    return (yield Fenced(call, lease))
+def fenced(call: Call[T], lease: Claim | str | None) -> Steps[T]:
+    result: T = yield Fenced(call, lease)
+    return result
 
 
-def unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Generator[Call[Any], Any, T | None]:
+def unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Steps[T | None]:
     """The result of the call, or None after such a response."""
 
     def read(answer: Answer) -> T | None:
@@ -56,7 +89,7 @@ def unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Generator[Cal
     )
 
 
-def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Generator[Call[Any], Any, list[T]]:
+def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
     """What `pick` makes of the items of all pages, without None."""
     picked: list[T] = []
     while call is not None:
@@ -64,29 +97,3 @@ def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Gen
         picked += [item for item in map(pick, page.items) if item is not None]
         call = page.next
     return picked
-
-
-class Retries:
-    """Paces an operation that other writers can overtake."""
-
-    def __init__(self, cluster: Cluster, subject: str):
-        self._cluster = cluster
-        self._subject = subject
-        self.reset()
-
-    def reset(self) -> None:
-        """Call it after a wait that does not count towards the timeout."""
-        self._deadline = inf
-        self._backoff = 0.0
-
-    def pause(self) -> Wait:
-        """The wait before a retry. Raises Conflict once retries have taken the client's timeout."""
-        now, timeout = self._cluster.clock(), self._cluster.timeout
-        self._deadline = min(self._deadline, now + timeout)
-        if now > self._deadline:
-            raise Conflict(
-                f"{self._subject}: concurrent writes kept changing it for {timeout:g} s. Nothing was changed: retry."
-            )
-        wait = Wait(SystemRandom().uniform(0, self._backoff))
-        self._backoff = min(2 * self._backoff + 0.002, MAX_BACKOFF_SECONDS)
-        return wait

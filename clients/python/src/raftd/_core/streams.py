@@ -11,8 +11,9 @@ from .._http.messages import Answer
 from .._http.network import NetworkError
 from .._http.pool import Pool
 from .._http.wire import endpoint_of
-from .failover import Failure, Reply, Send
+from .failover import Failure, Result
 from .nodes import Node
+from .steps import Send
 from .transport import Transport
 
 SILENCE_SECONDS = 15.0
@@ -37,7 +38,7 @@ class Stream:
     def is_open(self) -> bool:
         return self._own() is not None
 
-    def open(self, step: Send) -> Reply:
+    def open(self, step: Send) -> Result:
         """Returns only the head of a response with status 200."""
         pool = self._transport.pools.get()
         deadline = Deadline(min(step.timeout, SILENCE_SECONDS), step.pauses)

@@ -9,8 +9,9 @@ from .._http.messages import Answer
 from .._http.network import NetworkError
 from .._http.pool import Pool
 from .._http.wire import endpoint_of
-from .failover import Failure, Reply, Send
+from .failover import Failure, Result
 from .nodes import Node
+from .steps import Send
 from .transport_async import AsyncTransport
 
 SILENCE_SECONDS = 15.0
@@ -35,7 +36,7 @@ class Stream:
     def is_open(self) -> bool:
         return self._own() is not None
 
-    async def open(self, step: Send) -> Reply:
+    async def open(self, step: Send) -> Result:
         """Returns only the head of a response with status 200."""
         pool = self._transport.pools.get()
         deadline = LoopDeadline(min(step.timeout, SILENCE_SECONDS), step.pauses)

@@ -1,31 +1,28 @@
 # Generated from transport_async.py by scripts/lib/sync_client.py: edit that.
 
-"""Sends requests and waits. What and how long is decided by `attempts`."""
+"""Queues calls and sends their attempts. `failover` decides to which node, and for how long."""
 
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TypeVar
+from typing import Any, TypeVar
 
-from .._base.errors import RaftdError
-from .._base.tasks import run_blocking, shielded
 from .._http.deadlines import Deadline
 from .._http.lanes import Lane
 from .._http.messages import Call, Page, named
 from .._http.network import NetworkError
 from .._http.pools import Pools, Ticket
 from .._http.wire import endpoint_of
-from .._leases.waits import Asking
 from .arguments import check
-from .claims import Claim, Lease, claim_of
+from .claims import Claim, claim_of
 from .cluster import Cluster
-from .failover import Attempts, Failure, Reply, Send, Wait
-from .steps import Cleanup, Fenced, Step, Steps
+from .executor import Executor
+from .failover import Failure, Result
+from .steps import Queued, Send, Step, Wait
 
 T = TypeVar("T")
 
 
-class Transport:
+class Transport(Executor):
     """The way to a cluster."""
 
     def __init__(self, cluster: Cluster):
@@ -50,7 +47,7 @@ class Transport:
         with self.pools.get().queues[call.request.lane].joined(ticket) as spent:
             ticket.wait()
             if lease is None and key is None:
-                return self.carry_out(self.cluster.attempts(call, spent()))
+                return self.run(self.cluster.attempts(call, spent()))
             return self.call_admitted(call, spent(), lease, key)
 
     def call_admitted(self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None) -> T:
@@ -59,27 +56,9 @@ class Transport:
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
-            return self.carry_out(self.cluster.attempts(call, spent))
+            return self.run(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
-            return self.carry_out(self.cluster.attempts(conditional, spent))
-
-    def acquire(self, asking: Asking) -> Lease:
-        """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
-        with self.admitted(Lane.CALL) as spent:
-            lease = self.carry_out(asking.first_attempts(spent))
-        if lease is not None:
-            return lease
-        return self.carry_out(asking.attempts())
-
-    def release(self, asking: Asking) -> None:
-        """A lease that cannot be released expires by itself."""
-        if not asking.may_hold:
-            return
-        try:
-            with self.admitted(Lane.RELEASE) as spent:
-                self.carry_out(asking.ended(spent))
-        except RaftdError:
-            pass
+            return self.run(self.cluster.attempts(conditional, spent))
 
     def items(self, call: Call[Page[T]], lease: Claim | str | None = None, key: str | None = None) -> Iterator[T]:
         """The items of all pages. A page is read when it is needed."""
@@ -91,54 +70,18 @@ class Transport:
             following = page.next
             number += 1
 
-    def run(self, steps: Steps[T]) -> T:
-        """Executes an operation, which also gets a cancellation."""
-        try:
-            step = next(steps)
-            while True:
-                try:
-                    outcome = self.execute(step)
-                except BaseException as error:
-                    step = steps.throw(error)
-                else:
-                    step = steps.send(outcome)
-        except StopIteration as end:
-            result: T = end.value
-            return result
-
-    def execute(self, step: Step) -> object:
-        if isinstance(step, Call):
-            return self.call(step)
-        if isinstance(step, Fenced):
-            return self.call(step.call, step.lease)
+    def execute(self, step: Step) -> Any:
+        if isinstance(step, Send):
+            return self.send(step)
+        if isinstance(step, Queued):
+            with self.admitted(step.lane) as spent:
+                return self.run(step.attempts(spent))
         if isinstance(step, Wait):
-            time.sleep(step.seconds)
-        elif isinstance(step, Cleanup):
-            with shielded():
-                self.call(step.call)
-        else:
-            run_blocking(step)
-        return None
+            # Raises if an attempt has failed because the client was closed.
+            self.pools.get()
+        return super().execute(step)
 
-    def carry_out(self, attempts: Attempts[T], send: Callable[[Send], Reply] | None = None) -> T:
-        """Does what `attempts` says until it has a result. `send` takes the place of the method with this name."""
-        send = send or self.send
-        reply: Reply = None
-        while True:
-            try:
-                step = attempts.send(reply)
-            except StopIteration as end:
-                result: T = end.value
-                return result
-            if isinstance(step, Wait):
-                # Raises if the attempt has failed because the client was closed.
-                self.pools.get()
-                time.sleep(step.seconds)
-                reply = None
-            else:
-                reply = send(step)
-
-    def send(self, step: Send) -> Reply:
+    def send(self, step: Send) -> Result:
         pool = self.pools.get()
         self.cluster.survey_if_due()
         deadline = Deadline(step.timeout, step.pauses)

@@ -1,29 +1,26 @@
-"""Sends requests and waits. What and how long is decided by `attempts`."""
+"""Queues calls and sends their attempts. `failover` decides to which node, and for how long."""
 
-import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from typing import TypeVar
+from typing import Any, TypeVar
 
-from .._base.errors import RaftdError
-from .._base.tasks_async import run_blocking, shielded
 from .._http.deadlines import LoopDeadline
 from .._http.lanes import Lane
 from .._http.messages import Call, Page, named
 from .._http.network import NetworkError
 from .._http.pools_async import Pools, Ticket
 from .._http.wire import endpoint_of
-from .._leases.waits import Asking
 from .arguments import check
-from .claims import Claim, Lease, claim_of
+from .claims import Claim, claim_of
 from .cluster import Cluster
-from .failover import Attempts, Failure, Reply, Send, Wait
-from .steps import Cleanup, Fenced, Step, Steps
+from .executor_async import AsyncExecutor
+from .failover import Failure, Result
+from .steps import Queued, Send, Step, Wait
 
 T = TypeVar("T")
 
 
-class AsyncTransport:
+class AsyncTransport(AsyncExecutor):
     """The way to a cluster."""
 
     def __init__(self, cluster: Cluster):
@@ -48,7 +45,7 @@ class AsyncTransport:
         with self.pools.get().queues[call.request.lane].joined(ticket) as spent:
             await ticket.wait()
             if lease is None and key is None:
-                return await self.carry_out(self.cluster.attempts(call, spent()))
+                return await self.run(self.cluster.attempts(call, spent()))
             return await self.call_admitted(call, spent(), lease, key)
 
     async def call_admitted(
@@ -59,27 +56,9 @@ class AsyncTransport:
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
-            return await self.carry_out(self.cluster.attempts(call, spent))
+            return await self.run(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
-            return await self.carry_out(self.cluster.attempts(conditional, spent))
-
-    async def acquire(self, asking: Asking) -> Lease:
-        """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
-        async with self.admitted(Lane.CALL) as spent:
-            lease = await self.carry_out(asking.first_attempts(spent))
-        if lease is not None:
-            return lease
-        return await self.carry_out(asking.attempts())
-
-    async def release(self, asking: Asking) -> None:
-        """A lease that cannot be released expires by itself."""
-        if not asking.may_hold:
-            return
-        try:
-            async with self.admitted(Lane.RELEASE) as spent:
-                await self.carry_out(asking.ended(spent))
-        except RaftdError:
-            pass
+            return await self.run(self.cluster.attempts(conditional, spent))
 
     async def items(
         self, call: Call[Page[T]], lease: Claim | str | None = None, key: str | None = None
@@ -94,54 +73,18 @@ class AsyncTransport:
             following = page.next
             number += 1
 
-    async def run(self, steps: Steps[T]) -> T:
-        """Executes an operation, which also gets a cancellation."""
-        try:
-            step = next(steps)
-            while True:
-                try:
-                    outcome = await self.execute(step)
-                except BaseException as error:
-                    step = steps.throw(error)
-                else:
-                    step = steps.send(outcome)
-        except StopIteration as end:
-            result: T = end.value
-            return result
-
-    async def execute(self, step: Step) -> object:
-        if isinstance(step, Call):
-            return await self.call(step)
-        if isinstance(step, Fenced):
-            return await self.call(step.call, step.lease)
+    async def execute(self, step: Step) -> Any:
+        if isinstance(step, Send):
+            return await self.send(step)
+        if isinstance(step, Queued):
+            async with self.admitted(step.lane) as spent:
+                return await self.run(step.attempts(spent))
         if isinstance(step, Wait):
-            await asyncio.sleep(step.seconds)
-        elif isinstance(step, Cleanup):
-            with shielded():
-                await self.call(step.call)
-        else:
-            await run_blocking(step)
-        return None
+            # Raises if an attempt has failed because the client was closed.
+            self.pools.get()
+        return await super().execute(step)
 
-    async def carry_out(self, attempts: Attempts[T], send: Callable[[Send], Awaitable[Reply]] | None = None) -> T:
-        """Does what `attempts` says until it has a result. `send` takes the place of the method with this name."""
-        send = send or self.send
-        reply: Reply = None
-        while True:
-            try:
-                step = attempts.send(reply)
-            except StopIteration as end:
-                result: T = end.value
-                return result
-            if isinstance(step, Wait):
-                # Raises if the attempt has failed because the client was closed.
-                self.pools.get()
-                await asyncio.sleep(step.seconds)
-                reply = None
-            else:
-                reply = await send(step)
-
-    async def send(self, step: Send) -> Reply:
+    async def send(self, step: Send) -> Result:
         pool = self.pools.get()
         self.cluster.survey_if_due()
         deadline = LoopDeadline(step.timeout, step.pauses)

@@ -21,9 +21,9 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
     is_over = threading.Event()
     keeper: threading.Thread | None = None
     try:
-        lease = transport.acquire(asking)
+        lease = transport.run(asking.acquire())
         if lease._is_nearly_over:
-            lease = transport.carry_out(asking.refreshed(lease))
+            lease = transport.run(asking.refreshed(lease))
         # A program that ends within the body does not wait for this thread.
         keeper = threading.Thread(
             target=_keep, args=(transport, lease, is_over, on_lost), name=repr(lease), daemon=True
@@ -36,7 +36,7 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
         if asking.lease is None:
             # The time of the call is over, so nobody waits for this.
             ending, asking = asking, Asking(transport.cluster, terms)
-            threading.Thread(target=transport.release, args=(ending,), daemon=True).start()
+            threading.Thread(target=transport.run, args=(ending.release(),), daemon=True).start()
         raise
     finally:
         if getpid() == process:
@@ -44,7 +44,7 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
             # An interrupt may have come before the thread has started.
             if keeper is not None and keeper.is_alive():
                 keeper.join()
-            transport.release(asking)
+            transport.run(asking.release())
 
 
 def guarded(transport: Transport, lease: Lease) -> nullcontext[None]:

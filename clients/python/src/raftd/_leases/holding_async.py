@@ -27,17 +27,17 @@ async def holding(
     asking = Asking(transport.cluster, terms)
     process = getpid()
     try:
-        lease = await transport.acquire(asking)
+        lease = await transport.run(asking.acquire())
         if lease._is_nearly_over:
             # It blocks, since the likely cause is a loop that is too busy to complete a call within the TTL.
             with closing(Transport(transport.cluster)) as blocking:
-                lease = blocking.carry_out(asking.refreshed(lease))
+                lease = blocking.run(asking.refreshed(lease))
     except Unavailable:
         # The time of the call is over, so nobody waits for this.
-        in_background(transport.release(asking))
+        in_background(transport.run(asking.release()))
         raise
     except BaseException:
-        await despite_cancellation(transport.release(asking))
+        await despite_cancellation(transport.run(asking.release()))
         raise
     try:
         # It never runs out by itself: whoever keeps the lease ends it.
@@ -65,7 +65,7 @@ def guarded(transport: AsyncTransport, lease: Lease) -> AbstractContextManager[N
 
 async def _end(transport: AsyncTransport, asking: Asking, keeper: asyncio.Task[None]) -> None:
     await asyncio.wait([keeper])
-    await transport.release(asking)
+    await transport.run(asking.release())
 
 
 @contextmanager

@@ -3,11 +3,13 @@ silent costs no more than that."""
 
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from .._base.errors import LeaseHeld, LeaseLost, RaftdError
 from .._core.claims import Lease
 from .._core.cluster import Cluster
-from .._core.failover import Attempts
+from .._core.steps import Queued, Steps
+from .._http.lanes import Lane
 from .._http.messages import Call, named, new_key
 from . import requests as leases
 from .requests import Holder, Terms
@@ -32,16 +34,23 @@ class Asking:
         """Whether there is anything to release."""
         return self._open is not None if self.lease is None else self.lease.is_held
 
-    def first_attempts(self, spent: float) -> Attempts[Lease | None]:
-        """The lease if it is free now. None if it is held and the caller is willing to wait."""
+    def acquire(self) -> Steps[Lease]:
+        """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
         try:
-            return (yield from self._acquire(0.0, spent))
+            lease: Lease = yield Queued(Lane.CALL, partial(self._acquire, 0.0))
+            return lease
         except LeaseHeld:
             if self._terms.wait <= 0:
                 raise
-            return None
+        return (yield from self.attempts())
 
-    def attempts(self) -> Attempts[Lease]:
+    def release(self) -> Steps[None]:
+        """A lease that cannot be released expires by itself."""
+        if self.may_hold:
+            with suppress(RaftdError):
+                yield Queued(Lane.RELEASE, self._release)
+
+    def attempts(self) -> Steps[Lease]:
         """The lease, as soon as nobody else holds it. Raises LeaseHeld when the time to wait is over."""
         cluster, terms = self._cluster, self._terms
         deadline = cluster.clock() + terms.wait
@@ -54,7 +63,7 @@ class Asking:
                 if cluster.clock() >= deadline:
                     raise
 
-    def refreshed(self, lease: Lease) -> Attempts[Lease]:
+    def refreshed(self, lease: Lease) -> Steps[Lease]:
         """After a slow acquisition: the lease with a whole TTL, or a new one if it has expired. On failure the same."""
         cluster, limit = self._cluster, min(self._cluster.timeout, REFRESH_SECONDS)
         asked_at = cluster.clock()
@@ -66,7 +75,7 @@ class Asking:
             lease = self._granted(lease.token, asked_at)
         return lease
 
-    def ended(self, spent: float) -> Attempts[None]:
+    def _release(self, spent: float) -> Steps[None]:
         """Gives back what was granted, or may have been, in the time of one call."""
         deadline = self._cluster.clock() + self._cluster.timeout - spent
         if self.lease is None and self._open is not None:
@@ -75,7 +84,7 @@ class Asking:
             limit = min(self.lease.seconds_left, deadline - self._cluster.clock())
             yield from self._cluster.attempts(leases.release(self.lease.name, self.lease.token, limit))
 
-    def _acquire(self, wait: float, spent: float = 0.0) -> Attempts[Lease]:
+    def _acquire(self, wait: float, spent: float = 0.0) -> Steps[Lease]:
         cluster, terms = self._cluster, self._terms
         asked_at = cluster.clock()
         self._open = named(leases.acquire(terms, wait), new_key())
@@ -92,7 +101,7 @@ class Asking:
         self.lease._urls = self._cluster.urls
         return self.lease
 
-    def _find(self, asked: Call[int], deadline: float) -> Attempts[None]:
+    def _find(self, asked: Call[int], deadline: float) -> Steps[None]:
         terms, clock = self._terms, self._cluster.clock
         reading = replace(leases.holder(terms.lease, None, 0.0), time_limit=deadline - clock())
         holder = yield from self._cluster.attempts(reading)
@@ -108,7 +117,7 @@ def is_next(holder: Holder | None, after: int | None) -> bool:
     return holder is not None and holder.token != after
 
 
-def next_holder(cluster: Cluster, lease: str, after: int | None, wait: float) -> Attempts[Holder | None]:
+def next_holder(cluster: Cluster, lease: str, after: int | None, wait: float) -> Steps[Holder | None]:
     """Who holds the lease as soon as that is not the owner of the token `after`, or when the time to wait is over."""
     deadline = cluster.clock() + wait
     while True:

@@ -10,7 +10,8 @@ from .._base.errors import InvalidRequest, LogClosed, LogHasWriter, SessionChang
 from .._core.arguments import UNSET, Unset
 from .._core.claims import Claim, Lease
 from .._core.cluster import Cluster
-from .._core.steps import Retries, Steps, answer_to, fenced
+from .._core.retries import Retries
+from .._core.steps import Steps, answer_to, fenced
 from .._http.messages import Call
 from . import sessions, writes
 from .following import stopped

@@ -5,8 +5,8 @@
 import time
 from typing import Self
 
-from .._core.failover import Reply, Send
 from .._core.nodes import FIRST_PAUSE_SECONDS
+from .._core.steps import Send, Step
 from .._core.streams import Stream
 from .._core.transport import Transport
 from .._http.lanes import Lane
@@ -68,7 +68,7 @@ class Follower:
 
     def _receive(self) -> None:
         if not self._stream.is_open:
-            self._transport.carry_out(self._transport.cluster.attempts(self._following.call()), self._open)
+            self._transport.run(self._transport.cluster.attempts(self._following.call()), self._open)
         elif received := self._stream.receive():
             self._following.take(received)
         if self._following.has_ended:
@@ -76,7 +76,7 @@ class Follower:
         elif not self._stream.is_open:
             time.sleep(FIRST_PAUSE_SECONDS)
 
-    def _open(self, step: Send) -> Reply:
-        if step.request.lane is not Lane.WATCH:
-            return self._transport.send(step)
+    def _open(self, step: Step) -> object:
+        if not isinstance(step, Send) or step.request.lane is not Lane.WATCH:
+            return self._transport.execute(step)
         return self._stream.open(step)

@@ -3,8 +3,8 @@
 import asyncio
 from typing import Self
 
-from .._core.failover import Reply, Send
 from .._core.nodes import FIRST_PAUSE_SECONDS
+from .._core.steps import Send, Step
 from .._core.streams_async import Stream
 from .._core.transport_async import AsyncTransport
 from .._http.lanes import Lane
@@ -66,7 +66,7 @@ class AsyncFollower:
 
     async def _receive(self) -> None:
         if not self._stream.is_open:
-            await self._transport.carry_out(self._transport.cluster.attempts(self._following.call()), self._open)
+            await self._transport.run(self._transport.cluster.attempts(self._following.call()), self._open)
         elif received := await self._stream.receive():
             self._following.take(received)
         if self._following.has_ended:
@@ -74,7 +74,7 @@ class AsyncFollower:
         elif not self._stream.is_open:
             await asyncio.sleep(FIRST_PAUSE_SECONDS)
 
-    async def _open(self, step: Send) -> Reply:
-        if step.request.lane is not Lane.WATCH:
-            return await self._transport.send(step)
+    async def _open(self, step: Step) -> object:
+        if not isinstance(step, Send) or step.request.lane is not Lane.WATCH:
+            return await self._transport.execute(step)
         return await self._stream.open(step)

@@ -11,7 +11,8 @@ from .._base.errors import InvalidRequest, RaftdError, SessionChanged
 from .._core.arguments import Unset
 from .._core.claims import Claim, with_header
 from .._core.cluster import Cluster
-from .._core.steps import Cleanup, Retries, Steps, answer_to, fenced, unless
+from .._core.retries import Retries
+from .._core.steps import Cleanup, Steps, answer_to, fenced, unless
 from .._http.messages import Answer, Call
 from . import sessions, views, writes
 from .sessions import Entry, SessionInfo, entry_of

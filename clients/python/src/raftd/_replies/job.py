@@ -6,8 +6,8 @@ from typing import Any
 
 from .._base.errors import SessionChanged
 from .._core.claims import Lease
-from .._core.failover import Wait
-from .._core.steps import Retries, Steps
+from .._core.retries import Retries
+from .._core.steps import Steps, Wait
 from .._logs import writes
 from .._logs.sessions import SessionInfo
 from .._logs.writes import Write

@@ -4,10 +4,11 @@ Closing the reply's log decides how the reply ends. Settling then copies the res
 that removes the pointer, so it happens once. A pointer is set only after its log exists, and removed only after that
 log is closed or gone. If a reply waits for this one, the same write moves the pointer to it."""
 
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
-from typing import Any
+from typing import Any, TypeVar
 
 from .._base.errors import (
     Forbidden,
@@ -21,7 +22,8 @@ from .._base.errors import (
 )
 from .._core.arguments import UNSET
 from .._core.claims import Lease, claim_for
-from .._core.steps import Retries, Steps, answer_to
+from .._core.retries import Retries, repeated
+from .._core.steps import Steps, answer_to
 from .._kv import keys
 from .._leases import requests as leases
 from .._logs import writes
@@ -36,6 +38,8 @@ from .job_keys import Layout, NewJob
 from .layout import POINTER, ReplyInfo, ReplyStatus
 from .pending import DECISIONS, NEXT, Framework
 from .questions import Questions
+
+T = TypeVar("T")
 
 ABANDONED = ReplyInfo("failed", replies.OVERDUE)
 """The end for a reader that may not close the log."""
@@ -134,7 +138,7 @@ class ReplyLog:
             if has_log and not isinstance(error, Unavailable) and not getattr(error, "outcome_unknown", False):
                 # RuntimeError: the client is closed.
                 with suppress(RaftdError, RuntimeError):
-                    yield from self._withdraw()
+                    yield from self.repeated("withdraw", self._withdraw)
             raise
 
     def _with_job(self, question: Write, job: NewJob, ttl: float) -> tuple[Write, dict[str, Any]]:
@@ -170,15 +174,15 @@ class ReplyLog:
 
     def _withdraw(self) -> Steps[None]:
         """Deletes the log after a rejected start, unless another start relies on it."""
-        retries = Retries(self.chat.cluster, f"withdraw reply {self.log.name}")
-        while (info := (yield from self.log.info())) and not (info.closed or (yield from self.is_started())):
-            with suppress(SessionChanged):
-                if others := _starts(info) - 1:
-                    yield from self.log.write(Write(set={"starts": others}), info.revision)
-                else:
-                    yield writes.delete(self.log.name, info.revision)
-                return
-            yield retries.pause()
+        if (info := (yield from self.log.info())) and not (info.closed or (yield from self.is_started())):
+            if others := _starts(info) - 1:
+                yield from self.log.write(Write(set={"starts": others}), info.revision)
+            else:
+                yield writes.delete(self.log.name, info.revision)
+
+    def repeated(self, action: str, operation: Callable[[], Steps[T]]) -> Steps[T]:
+        """Runs the operation again while it raises SessionChanged."""
+        return repeated(operation, Retries(self.chat.cluster, f"{action} reply {self.log.name}").pause)
 
     def _questions(self, framework: Framework) -> Questions:
         return Questions(self.chat, self._conversation, framework)
@@ -260,15 +264,15 @@ class ReplyLog:
         """Once the log is closed or gone: fences its job, stores the message, and removes the pointer."""
         if info is not None and info.closed is None:
             return replies.outcome_of(info)
-        retries = Retries(self.chat.cluster, f"finish reply {self.log.name}")
-        while replies.pointer_of((chat := (yield from self.chat.read(last=1))).state) == self.id:
+        return (yield from self.repeated("finish", self._settle))
+
+    def _settle(self) -> Steps[ReplyInfo]:
+        if replies.pointer_of((chat := (yield from self.chat.read(last=1))).state) == self.id:
             # Again, since the log may have been created after the caller's read and before the pointer.
             info = yield from self.log.info()
             if info is not None and info.closed is None:
                 return replies.outcome_of(info)
-            with suppress(SessionChanged):
-                return (yield from self._store(info, chat))
-            yield retries.pause()
+            return (yield from self._store(info, chat))
         return replies.outcome_of((yield from self.log.info()) if chat.revision else None)
 
     def outcome(self) -> Steps[ReplyInfo]:

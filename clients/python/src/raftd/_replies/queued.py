@@ -1,13 +1,13 @@
 """What a queue does to the reply of a job."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
 from .._base.errors import Forbidden, InvalidRequest, ReplyError, SessionChanged
 from .._core.claims import Lease
 from .._core.cluster import Cluster
-from .._core.steps import Retries, Steps, fenced
+from .._core.steps import Steps, fenced
 from .._logs import writes
 from .._logs.operations import Log
 from .._logs.writes import Write
@@ -37,7 +37,7 @@ class QueuedReply:
     def reopen(self, lease: Lease) -> Steps[None]:
         """Precedes each attempt at a job that an operator has retried. Raises ReplyEnded if its question needs no
         answer any more, and ReplyError if it must not get one."""
-        return self._until_stored(lambda: self._reopen(lease))
+        return self._reply.repeated("update", lambda: self._reopen(lease))
 
     def retrying(self) -> Steps[None]:
         """Tells the readers that the job will run again."""
@@ -49,7 +49,7 @@ class QueuedReply:
         """Follows the setting aside of the job."""
         # The token may be for the queue alone, and a damaged record may have an invalid name.
         with suppress(Forbidden, InvalidRequest, UnicodeError):
-            yield from self._until_stored(lambda: self._fail(public_reason))
+            yield from self._reply.repeated("update", lambda: self._fail(public_reason))
 
     def cancel(self) -> Steps[None]:
         """Follows the cancellation of the job."""
@@ -100,10 +100,3 @@ class QueuedReply:
         state = {name: state[name] for name in state if name not in OF_ONE_ATTEMPT} | {"job": self._job, RETRYING: True}
         ttl = max(state["log_ttl"], replies.QUEUED_TTL)
         yield from reply.start(Write(self._failure.partial_index(chat)), state, ttl, chat.revision, False)
-
-    def _until_stored(self, steps: Callable[[], Steps[None]]) -> Steps[None]:
-        retries = Retries(self._reply.log.cluster, f"update reply {self._reply.log.name}")
-        while True:
-            with suppress(SessionChanged):
-                return (yield from steps())
-            yield retries.pause()

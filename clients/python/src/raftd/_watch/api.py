@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Generic, Self
 
 from .._core.addresses import READINESS
-from .._core.failover import Reply, Send
+from .._core.steps import Send, Step
 from .._core.streams import Stream
 from .._core.transport import Transport
 from .._http.deadlines import Deadline
@@ -52,12 +52,12 @@ class Watch(Generic[E]):
     def _receive(self) -> None:
         """Takes what comes next, or finds another node."""
         while not self._stream.is_open:
-            self._transport.carry_out(self._transport.cluster.attempts(self._changes.call()), self._open)
+            self._transport.run(self._transport.cluster.attempts(self._changes.call()), self._open)
         self._changes.take(self._stream.receive())
 
-    def _open(self, step: Send) -> Reply:
-        if step.request.lane is not Lane.WATCH:
-            return self._transport.send(step)
+    def _open(self, step: Step) -> object:
+        if not isinstance(step, Send) or step.request.lane is not Lane.WATCH:
+            return self._transport.execute(step)
         deadline = Deadline(step.timeout, step.pauses)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = self._transport.send(replace(step, request=READINESS))

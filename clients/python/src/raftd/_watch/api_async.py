@@ -4,7 +4,7 @@ from dataclasses import replace
 from typing import Generic, Self
 
 from .._core.addresses import READINESS
-from .._core.failover import Reply, Send
+from .._core.steps import Send, Step
 from .._core.streams_async import Stream
 from .._core.transport_async import AsyncTransport
 from .._http.deadlines import Deadline
@@ -50,12 +50,12 @@ class AsyncWatch(Generic[E]):
     async def _receive(self) -> None:
         """Takes what comes next, or finds another node."""
         while not self._stream.is_open:
-            await self._transport.carry_out(self._transport.cluster.attempts(self._changes.call()), self._open)
+            await self._transport.run(self._transport.cluster.attempts(self._changes.call()), self._open)
         self._changes.take(await self._stream.receive())
 
-    async def _open(self, step: Send) -> Reply:
-        if step.request.lane is not Lane.WATCH:
-            return await self._transport.send(step)
+    async def _open(self, step: Step) -> object:
+        if not isinstance(step, Send) or step.request.lane is not Lane.WATCH:
+            return await self._transport.execute(step)
         deadline = Deadline(step.timeout, step.pauses)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = await self._transport.send(replace(step, request=READINESS))

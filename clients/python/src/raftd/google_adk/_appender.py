@@ -11,7 +11,7 @@ from google.adk.sessions import Session
 
 from .._adapters.conversations import Conversation, Conversations
 from .._base.errors import SessionChanged
-from .._core.steps import Retries
+from .._core.retries import Retries
 from .._logs.views import KnownIds, View
 from .._logs.writes import Message, Write, WriteResult
 from . import _events, _state

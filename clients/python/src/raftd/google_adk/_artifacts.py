@@ -21,7 +21,8 @@ from .._adapters.files import KEPT_STEM, PAGE_KEYS, File, Sweep, UploadClosed
 from .._base.errors import Forbidden, Unavailable
 from .._client.api_async import AsyncClient
 from .._core.claims import Lease
-from .._core.steps import Retries, Steps, T, answer_to, read_pages
+from .._core.retries import Retries
+from .._core.steps import Steps, T, answer_to, read_pages
 from .._http.messages import Call, Page
 from .._kv import keys as kv
 from .._kv.keys import KeyValue

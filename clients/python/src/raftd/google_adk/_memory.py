@@ -17,7 +17,8 @@ from .._adapters.conversations import Conversations
 from .._adapters.fence import Fence
 from .._base.errors import SessionChanged
 from .._client.api_async import AsyncClient
-from .._core.steps import Retries, Steps, answer_to
+from .._core.retries import Retries
+from .._core.steps import Steps, answer_to
 from .._logs import writes
 from .._logs.operations import Log
 from .._logs.writes import Message, Write, WriteResult

@@ -1,6 +1,6 @@
 """Loads a user's memories, and transfers and decodes only the records that the client has not loaded before.
 
-A copy is validated by the rules of `_conversations/history.py`. Unlike a conversation, it is shared between calls and
+A copy is validated by the rules of `conversations/history.py`. Unlike a conversation, it is shared between calls and
 never modified, since copying a long log would block the event loop."""
 
 import asyncio
@@ -10,7 +10,7 @@ from weakref import WeakKeyDictionary
 
 from .._adapters.cache import Cache
 from .._adapters.conversations.history import FIELDS
-from .._core.steps import Retries
+from .._core.retries import Retries
 from .._core.transport_async import AsyncTransport
 from .._logs import views
 from .._logs.sessions import data_of, is_message

@@ -7,7 +7,8 @@ from typing import Any
 
 from .._adapters.files import PAGE_KEYS, VERSION, File, Files, UploadClosed
 from .._base.errors import RaftdError
-from .._core.steps import Retries, Steps, answer_to, read_pages
+from .._core.retries import Retries
+from .._core.steps import Steps, answer_to, read_pages
 from .._kv import keys as kv
 from .._kv.keys import KeyValue
 from .._kv.transactions import Condition, Delete, Missing, Put, RevisionIs

@@ -11,7 +11,7 @@ from agents import RunState, UserError
 
 from .. import AsyncReply, Delete, NotFound, Put, SessionChanged
 from .._core.arguments import check, list_of
-from .._core.steps import Retries
+from .._core.retries import Retries
 from .._http.messages import new_key
 from .._logs.writes import Write
 from .._replies.ciphers import ENCRYPTED, Cipher, missing_cipher, seal_piece, unseal_piece

@@ -7,7 +7,8 @@ from typing import Any
 from ..._base.errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from ..._core.arguments import UNSET, Unset
 from ..._core.claims import Claim
-from ..._core.steps import Retries, Steps, fenced
+from ..._core.retries import Retries
+from ..._core.steps import Steps, fenced
 from ..._core.transport_async import AsyncTransport
 from ..._http.messages import Call, named, new_key
 from ..._kv.transactions import Delete, Put

@@ -1,6 +1,6 @@
 """All that an adapter stores for one user."""
 
-from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -10,8 +10,7 @@ from urllib.parse import quote
 from ..._base.errors import Forbidden, RaftdError
 from ..._client.api_async import AsyncClient
 from ..._core.arguments import check
-from ..._core.steps import answer_to, read_pages
-from ..._http.messages import Call
+from ..._core.steps import Steps, answer_to, read_pages
 from ..._kv import keys as kv
 from ..._kv.transactions import Delete, Missing, transaction
 from ..._logs import search, sessions
@@ -157,7 +156,7 @@ class UserData:
         return ConversationInfo(session_id, title, info.changed_at)
 
 
-def remove_jobs(replies: Iterable[sessions.SessionInfo]) -> Generator[Call[Any], Any, None]:
+def remove_jobs(replies: Iterable[sessions.SessionInfo]) -> Steps[None]:
     """Deletes the jobs that the logs of these replies name, since their data may contain the question. A running job
     may be the caller, so it stays; it ends with its reply. So do those of a queue that the token may not write."""
     queues: dict[str, set[str]] = {}

@@ -4,12 +4,14 @@ A full cluster rejects each transaction that contains a put, even one that would
 """
 
 import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, TypeVar
 
 from ... import Forbidden, RaftdError
+from ..._core.steps import Steps
 from ..._http.messages import Answer, Call, Request
-from .steps import Steps
 
 T = TypeVar("T")
 
@@ -50,19 +52,23 @@ def rule(resource: str) -> str:
     return f"--write '{resource}/langgraph/*'"
 
 
-def explained(error: Exception, request: Request) -> Exception:
-    """For a missing rule or at the state limit, an error that begins with the remedy. Otherwise the error itself."""
-    if isinstance(error, Forbidden) and (resource := _denied_resource(error, request)):
-        subject = "threads in session logs need" if resource == "sessions" else "needs"
-        message = f"LangGraph {subject} a token with {rule(resource)}: {error}"
-        return Forbidden(message, outcome_unknown=error.outcome_unknown)
-    if type(error) is not RaftdError or error._fields.get("code") != "quota_exceeded":
-        return error
-    return RaftdError(
-        "the cluster has reached its state limit. Free space with saver.prune(thread_ids), then call saver.migrate() "
-        f"so that LangGraph threads can be archived to disk. The rejected request was {error}",
-        outcome_unknown=error.outcome_unknown,
-    )
+@contextmanager
+def explaining(request: Request) -> Iterator[None]:
+    """For a missing rule or at the state limit, raises an error that begins with the remedy."""
+    try:
+        yield
+    except RaftdError as error:
+        if isinstance(error, Forbidden) and (resource := _denied_resource(error, request)):
+            subject = "threads in session logs need" if resource == "sessions" else "needs"
+            message = f"LangGraph {subject} a token with {rule(resource)}: {error}"
+        elif type(error) is RaftdError and error._fields.get("code") == "quota_exceeded":
+            message = (
+                "the cluster has reached its state limit. Free space with saver.prune(thread_ids), then call "
+                f"saver.migrate() so that LangGraph threads can be archived to disk. The rejected request was {error}"
+            )
+        else:
+            raise
+        raise type(error)(message, outcome_unknown=error.outcome_unknown) from None
 
 
 def _denied_resource(error: Forbidden, request: Request) -> str | None:

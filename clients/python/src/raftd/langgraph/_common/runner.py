@@ -1,22 +1,25 @@
-"""Carries out steps, blocking or awaited, whichever kind the client is of."""
+"""Runs operations, blocking or awaited, with either kind of client."""
 
 import asyncio
-import time
 import weakref
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import copy_context
+from dataclasses import dataclass
 from functools import cache, partial
 from os import getpid
 from typing import Any, TypeVar
 
-from ... import AsyncClient, Client, Lease
+from ... import AsyncClient, Claim, Client, Lease
+from ..._core.access import Access
 from ..._core.cluster import Cluster
-from ..._core.failover import Wait
+from ..._core.executor import Executor
+from ..._core.executor_async import AsyncExecutor
+from ..._core.steps import Step, Steps
 from ..._core.transport import Transport
 from ..._http.lanes import LIMITS, Lane
 from ..._http.messages import Call
-from .capacity import explained
-from .steps import Steps
+from .capacity import explaining
 
 T = TypeVar("T")
 
@@ -55,58 +58,59 @@ class Runner:
         """The result of the steps. Each of their writes depends on the lease."""
         if self.is_closed:
             self._blocking.close()
-        answer: object = None
-        while True:
-            try:
-                step = steps.throw(answer) if isinstance(answer, Exception) else steps.send(answer)
-            except StopIteration as end:
-                result: T = end.value
-                return result
-            answer = None
-            try:
-                if isinstance(step, Call):
-                    answer = self._blocking.call(step, lease if step.request.is_write else None)
-                elif isinstance(step, Wait):
-                    time.sleep(step.seconds)
-                else:
-                    step.run(partial(self.run, lease=lease))
-            except Exception as error:
-                answer = explained(error, step.request) if isinstance(step, Call) else error
+        return _Blocking(self._blocking, lease).run(steps)
 
     async def arun(self, steps: Steps[T], lease: Lease | str | None = None) -> T:
         """The same, awaited."""
-        answer: object = None
-        while True:
-            fingerprint = await self._blocking_fingerprint()
-            try:
-                with self.cluster.access.knowing(fingerprint):
-                    step = steps.throw(answer) if isinstance(answer, Exception) else steps.send(answer)
-            except StopIteration as end:
-                result: T = end.value
-                return result
-            answer = None
-            try:
-                if isinstance(step, Call):
-                    answer = await self._call(step, lease if step.request.is_write else None)
-                elif isinstance(step, Wait):
-                    await asyncio.sleep(step.seconds)
-                else:
-                    await step.arun(partial(self.arun, lease=lease))
-            except Exception as error:
-                answer = explained(error, step.request) if isinstance(step, Call) else error
-
-    async def _blocking_fingerprint(self) -> bytes | None:
-        """The token function of a blocking client need not work in an event loop."""
-        access = self.cluster.access
-        if isinstance(self._client, AsyncClient) or not access.has_function:
-            return None
-        return await asyncio.wrap_future(_threads(getpid()).submit(copy_context().run, lambda: access.fingerprint))
-
-    async def _call(self, call: Call[Any], lease: Lease | str | None) -> object:
         if isinstance(self._client, AsyncClient):
-            return await self._client._transport.call(call, lease)
-        sent = _threads(getpid()).submit(copy_context().run, self._blocking.call, call, lease)
-        return await asyncio.wrap_future(sent)
+            return await _Awaited(self._client._transport.call, lease).run(steps)
+        call = partial(_in_thread, self._blocking.call)
+        if not (access := self.cluster.access).has_function:
+            return await _Awaited(call, lease).run(steps)
+        # The token function of a blocking client need not work in an event loop.
+        with access.knowing(await _in_thread(access.read_fingerprint)):
+            return await _Fingerprinting(call, lease, access).run(steps)
+
+
+@dataclass
+class _Blocking(Executor):
+    transport: Transport
+    lease: Lease | str | None
+
+    def call(self, call: Call[T], lease: Claim | str | None = None) -> T:
+        with explaining(call.request):
+            return self.transport.call(call, (lease or self.lease) if call.request.is_write else None)
+
+
+@dataclass
+class _Awaited(AsyncExecutor):
+    send: Callable[[Call[Any], Claim | str | None], Awaitable[Any]]
+    lease: Lease | str | None
+
+    async def call(self, call: Call[T], lease: Claim | str | None = None) -> T:
+        with explaining(call.request):
+            result: T = await self.send(call, (lease or self.lease) if call.request.is_write else None)
+            return result
+
+
+@dataclass
+class _Fingerprinting(_Awaited):
+    """Reads the token's fingerprint in a thread after each step."""
+
+    access: Access
+
+    async def execute(self, step: Step) -> Any:
+        try:
+            outcome = await super().execute(step)
+        except Exception:
+            self.access.know(await _in_thread(self.access.read_fingerprint))
+            raise
+        self.access.know(await _in_thread(self.access.read_fingerprint))
+        return outcome
+
+
+def _in_thread(function: Callable[..., T], *arguments: object) -> Awaitable[T]:
+    return asyncio.wrap_future(_threads(getpid()).submit(copy_context().run, function, *arguments))
 
 
 @cache

@@ -1,26 +1,19 @@
-"""Operations as steps, written once for programs with and without asyncio. Nothing here sends or waits.
+"""Reads and transactions on keys, as steps."""
 
-An operation is a generator. It yields a call, a pause or a task, is sent the answer or thrown the error, and returns
-its result.
-"""
-
-from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import count
 from random import SystemRandom
 from time import monotonic
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from ... import Condition, KeyValue, Operation, Put, RaftdError, TransactionResult
-from ..._core.failover import Wait
-from ..._core.steps import answer_to as answer_to
-from ..._core.steps import read_pages as read_pages
-from ..._http.messages import Call
+from ..._core import retries
+from ..._core.steps import Steps, Wait, answer_to, read_pages
 from ..._kv import keys as kv
 from ..._kv.transactions import transaction
 
 T = TypeVar("T")
-Steps = Generator["Call[Any] | Wait | Task", Any, T]
 
 LARGEST_TRANSACTION = 128
 """The operations that raftd allows, and the conditions."""
@@ -37,16 +30,6 @@ SLICE_SECONDS = 0.003
 
 class Overtaken(Exception):
     """Somebody has changed what an operation has read. It begins again. An argument is the error if it gives up."""
-
-
-class Task(ABC):
-    """A step that waits for other calls of this process. It carries out steps of its own with `execute`."""
-
-    @abstractmethod
-    def run(self, execute: Callable[[Steps[None]], None]) -> None: ...
-
-    @abstractmethod
-    async def arun(self, execute: Callable[[Steps[None]], Awaitable[None]]) -> None: ...
 
 
 class Pacer:
@@ -69,15 +52,14 @@ def at_once(result: T) -> Steps[T]:
 def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]:
     """The operation, again while it is overtaken: first at once, then after growing pauses. Raises `failure` after
     ATTEMPTS, which take about five seconds."""
-    error = failure
-    for attempt in range(ATTEMPTS):
-        if attempt > 1:
-            yield Wait(SystemRandom().uniform(0, 0.0025 * 2**attempt))
-        try:
-            return (yield from operation())
-        except Overtaken as overtaken:
-            error = overtaken.args[0] if overtaken.args else failure
-    raise error
+    attempts = count(1)
+
+    def pause(overtaken: Exception) -> Wait:
+        if (attempt := next(attempts)) >= ATTEMPTS:
+            raise (overtaken.args[0] if overtaken.args else failure) from None
+        return Wait(SystemRandom().uniform(0, 0.0025 * 2**attempt) if attempt > 1 else 0)
+
+    return retries.repeated(operation, pause, Overtaken)
 
 
 # Read
@@ -141,8 +123,8 @@ def batches(changes: Iterable[Change], size: int) -> Iterator[list[Change]]:
     taken = conditions = 0
     for change in changes:
         own = {operation.key for operation in change.operations}
-        count = max(len(keys) + len(own), conditions + len(change.conditions) + TURN_CONDITIONS)
-        if batch and (keys & own or count > LARGEST_TRANSACTION or taken + change.size > size):
+        needed = max(len(keys) + len(own), conditions + len(change.conditions) + TURN_CONDITIONS)
+        if batch and (keys & own or needed > LARGEST_TRANSACTION or taken + change.size > size):
             yield batch
             batch, keys, taken, conditions = [], set(), 0, 0
         batch.append(change)

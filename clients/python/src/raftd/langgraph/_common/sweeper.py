@@ -10,8 +10,8 @@ from weakref import finalize, ref
 
 from langgraph.store.base import TTLConfig
 
+from ..._core.steps import Steps
 from .runner import Runner
-from .steps import Steps
 
 LONGEST_DEFAULT_INTERVAL = 3600.0
 """In seconds."""

@@ -7,9 +7,10 @@ from functools import partial
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import Delete, KeyValue, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.keys import Address
-from .._common.steps import Change, Overtaken, Steps, apply_all, read, read_revisions
+from .._common.steps import Change, Overtaken, apply_all, read, read_revisions
 from .inventory import Inventory
 from .pruning import needed
 from .turns import Turn, in_deletion_turn

@@ -5,9 +5,10 @@ from functools import partial
 from random import SystemRandom
 
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.capacity import refresh_unless_full
-from .._common.steps import Change, Steps, attempt, scan
+from .._common.steps import Change, attempt, scan
 from .deleting import delete_thread, read_marks
 from .turns import Turn, in_deletion_turn
 

@@ -8,10 +8,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ... import Delete, Missing, Put, RaftdError, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.capacity import Full, detect_full
 from .._common.keys import Address
-from .._common.steps import Change, Steps, batches
+from .._common.steps import Change, batches
 from .records import Head, Summary
 from .turns import Turn
 

@@ -7,11 +7,11 @@ of a thread name all its heaps, and a thread without heaps needs no right to the
 from typing import TypeVar
 
 from ..._adapters.files import download
-from ..._core.steps import unless
+from ..._core.steps import Steps, unless
 from ..._heaps import contents
 from ..._http.messages import Answer, Call
 from .._common.keys import heap_of
-from .._common.steps import Change, Overtaken, Steps, apply
+from .._common.steps import Change, Overtaken, apply
 
 T = TypeVar("T")
 

@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from itertools import chain
 
 from ... import Condition, Delete, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.keys import Address
-from .._common.steps import Change, Overtaken, Steps, read_revisions
+from .._common.steps import Change, Overtaken, read_revisions
 from .heads import HeadPlan
 from .reading import read_index
 from .records import Head, Summary

@@ -9,10 +9,11 @@ from functools import partial
 from langgraph.checkpoint.base import Checkpoint
 
 from ... import KeyValue, Missing, NotFound, Put, RaftdError, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import Address
-from .._common.steps import Change, Overtaken, Steps, apply, read, read_all, read_revisions
+from .._common.steps import Change, Overtaken, apply, read, read_all, read_revisions
 from .._log.appending import Appender, Draft, Value
 from .._log.codec import Codec, Typed
 from .._log.committing import MARKER, Expiry, append, new_writer

@@ -3,10 +3,11 @@
 from collections import defaultdict
 
 from ... import KeyValue
+from ..._core.steps import Steps, answer_to
 from ..._kv import keys as kv
 from .._common import keys
 from .._common.keys import Address
-from .._common.steps import LARGEST_PAGE, Steps, answer_to
+from .._common.steps import LARGEST_PAGE
 
 FIRST_PAGE = 64
 """In keys. Pages start small, since the chain may end at a snapshot nearby."""

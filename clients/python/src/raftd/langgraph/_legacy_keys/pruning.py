@@ -4,9 +4,9 @@ from collections.abc import Collection
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
+from ..._core.steps import Steps
 from .._common.checkpoints import rebuilt_channels
 from .._common.keys import Address
-from .._common.steps import Steps
 from .prefetch import Prefetch
 from .reading import read_stored
 

@@ -8,11 +8,12 @@ from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import KeyValue, NotFound
+from ..._core.steps import Steps, answer_to
 from ..._kv import keys as kv
 from .._common import keys
 from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import Address
-from .._common.steps import Overtaken, Steps, answer_to, read, read_all, read_revisions, repeated, scan
+from .._common.steps import Overtaken, read, read_all, read_revisions, repeated, scan
 from .._common.versions import convert_numbers
 from .._common.writes import Write, pending
 from . import heaps

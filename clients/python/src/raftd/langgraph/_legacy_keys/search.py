@@ -7,8 +7,8 @@ from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import CheckpointMetadata, CheckpointTuple, get_checkpoint_id
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
+from ..._core.steps import Steps
 from .._common import keys
-from .._common.steps import Steps
 from .reading import Reader, read_index
 from .records import Summary
 

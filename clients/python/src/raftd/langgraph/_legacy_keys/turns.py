@@ -13,9 +13,10 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from ... import Condition, Conflict, Delete, Get, KeyValue, Missing, Put, RevisionIs
+from ..._core.steps import Steps
 from .._common import keys
 from .._common.capacity import Full, detect_full
-from .._common.steps import Change, Steps, apply, apply_all, attempt, repeated
+from .._common.steps import Change, apply, apply_all, attempt, repeated
 from . import heaps
 
 T = TypeVar("T")

@@ -11,13 +11,13 @@ from secrets import randbits, token_hex
 from typing import Any, TypeVar
 
 from ... import Delete, Put, RaftdError, SessionChanged
-from ..._core.failover import Wait
+from ..._core.steps import Steps, Wait, answer_to
 from ..._logs import writes
 from ..._logs.stages import Stage, batched
 from ..._logs.writes import Message, StaleStage, Write
 from .._common import keys
 from .._common.capacity import Full, detect_full
-from .._common.steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, answer_to, apply_all
+from .._common.steps import LARGEST_TRANSACTION, Change, Overtaken, apply_all
 from .appending import Appender
 from .ownership import ForeignLog
 from .sizes import json_size

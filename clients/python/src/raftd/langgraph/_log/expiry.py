@@ -4,10 +4,11 @@ from contextlib import suppress
 from random import SystemRandom
 
 from ... import Delete, RevisionIs, SessionChanged
+from ..._core.steps import Steps, answer_to
 from ..._logs import writes
 from .._common import keys
 from .._common.capacity import refresh_unless_full
-from .._common.steps import Change, Steps, answer_to, attempt, scan
+from .._common.steps import Change, attempt, scan
 from .committing import Expiry, commit, expiring
 from .ownership import thread_info
 from .rewriting import delete_keys

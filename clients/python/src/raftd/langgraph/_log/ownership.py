@@ -5,9 +5,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ... import Conflict, Forbidden, InvalidRequest, NotFound, SessionInfo, WrongAddress
+from ..._core.steps import Steps, answer_to
 from ..._logs import sessions, views
 from .._common import keys
-from .._common.steps import Steps, answer_to
 
 KEYS_ONLY = (Forbidden, InvalidRequest, NotFound, WrongAddress)
 """What a read of logs raises if the token, a proxy or an old cluster offers only keys."""

@@ -14,7 +14,7 @@ from os import getpid
 from typing import Any
 from weakref import WeakValueDictionary
 
-from .._common.steps import Steps, Task
+from ..._core.steps import Steps, Task
 from .appending import Draft
 from .entries import CHECKPOINT
 

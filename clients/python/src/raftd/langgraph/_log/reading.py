@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 
 from ... import NotFound
+from ..._core.steps import Steps
 from .._common.checkpoints import SavedCheckpoint
 from .._common.keys import HEAD, Address
-from .._common.steps import Steps
 from .._common.versions import convert_numbers
 from .._common.writes import Write, merged, pending
 from .codec import Codec

@@ -4,11 +4,12 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 
 from ... import Delete, RevisionIs, SessionChanged
+from ..._core.steps import Steps, answer_to
 from ..._logs import writes
 from ..._logs.writes import Write
 from .._common import keys
 from .._common.checkpoints import rebuilt_channels
-from .._common.steps import Change, Overtaken, Steps, answer_to, apply, attempt, batches, read, read_revisions
+from .._common.steps import Change, Overtaken, apply, attempt, batches, read, read_revisions
 from .appending import Appender, Draft
 from .codec import Codec
 from .committing import LOSSES_BEFORE_PAUSE, commit

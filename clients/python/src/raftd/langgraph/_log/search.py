@@ -6,7 +6,7 @@ from typing import Any
 
 from langgraph.checkpoint.base import CheckpointTuple
 
-from .._common.steps import Steps
+from ..._core.steps import Steps
 from .entries import CHECKPOINT, Record, id_hash, namespace_hash
 from .reading import Located, Reader
 

@@ -16,10 +16,11 @@ from typing import Any
 
 from ... import RaftdError
 from ..._adapters.cache import Cache
+from ..._core.steps import Steps, answer_to
 from ..._logs import views
 from ..._logs.sessions import data_of
 from .._common import keys
-from .._common.steps import LARGEST_PAGE, Overtaken, Steps, answer_to
+from .._common.steps import LARGEST_PAGE, Overtaken
 from .entries import Entry
 from .fetched import Fetched
 from .ownership import is_thread

@@ -20,8 +20,8 @@ from langgraph.pregel import Pregel
 from ... import Lease
 from ..._adapters.frameworks import unsupported
 from ..._core.cluster import Cluster
+from ..._core.steps import Steps
 from .._common.internals import NO_TASK, PARENTS, RESUMING, calling_graph, stop_resuming
-from .._common.steps import Steps
 from .._saver.guarding import Read, path_of
 from . import messages
 

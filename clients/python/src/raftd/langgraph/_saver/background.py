@@ -8,8 +8,7 @@ from time import monotonic
 from typing import TypeVar
 from weakref import WeakValueDictionary
 
-from ..._core.failover import Wait
-from .._common.steps import Steps
+from ..._core.steps import Steps, Wait
 
 T = TypeVar("T")
 

@@ -8,7 +8,7 @@ from langgraph.checkpoint.base import CheckpointTuple
 
 from ... import Lease
 from ..._core.cluster import Cluster
-from .._common.steps import Steps
+from ..._core.steps import Steps
 
 GUARD = "__raftd_guard"
 

@@ -13,9 +13,10 @@ from dataclasses import replace
 from typing import Any, NamedTuple, TypeVar
 
 from ... import Conflict, NotFound
+from ..._core.steps import Steps, answer_to
 from ..._kv import keys as kv
 from .._common import keys
-from .._common.steps import Overtaken, Steps, answer_to, read, repeated
+from .._common.steps import Overtaken, read, repeated
 from .._legacy_keys import expiry as keys_expiry
 from .._legacy_keys.migration import is_copied, migrate
 from .._log.appending import Appender

@@ -11,9 +11,10 @@ from langgraph.checkpoint.base import CheckpointTuple, get_checkpoint_id
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import SessionInfo
+from ..._core.steps import Steps, read_pages
 from ..._logs import sessions
 from .._common import keys
-from .._common.steps import Overtaken, Steps, at_once, read, read_pages
+from .._common.steps import Overtaken, at_once, read
 from .._legacy_keys.migration import threads_on_keys
 from .._legacy_keys.search import Search as KeysSearch
 from .._log.codec import Codec

@@ -1,8 +1,9 @@
 """A direct `put` of a checkpoint that is stored already, as in a repeated copy. It must not hide the newer ones."""
 
 from ..._adapters.digests import digest
+from ..._core.steps import Steps
 from .._common.keys import HEAD
-from .._common.steps import Overtaken, Steps
+from .._common.steps import Overtaken
 from .._log.appending import Draft
 from .._log.entries import CHECKPOINT
 from .._log.reading import Reader

@@ -19,10 +19,11 @@ from langgraph.store.base import TTLConfig
 from ... import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, Put, RaftdError
 from ..._adapters.fence import Fence
 from ..._core.cluster import Cluster
+from ..._core.steps import Steps
 from .._common.internals import is_read_for_resume
 from .._common.keys import LAYOUT_KEY, LOGS_PREFIX, Address
 from .._common.runner import Runner
-from .._common.steps import PART_SIZE, Change, Steps, apply
+from .._common.steps import PART_SIZE, Change, apply
 from .._common.sweeper import Sweeper, seconds
 from .._common.versions import next_version
 from .._legacy_keys.deleting import checkpoints_of_run

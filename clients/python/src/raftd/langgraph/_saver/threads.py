@@ -16,6 +16,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ... import Forbidden, InvalidRequest
 from ..._core.access import Access
+from ..._core.steps import Steps, answer_to, read_pages
 from ..._http.messages import Answer, Call, Page
 from ..._logs import sessions
 from ..._replies import attachments
@@ -23,7 +24,7 @@ from .._common import keys
 from .._common.exclusive import COMPLETED, Run, begins_run, note
 from .._common.internals import is_nested
 from .._common.keys import Address
-from .._common.steps import Steps, answer_to, read, read_pages
+from .._common.steps import read
 from .._legacy_keys import deleting, expiry
 from .._legacy_keys.migration import KeysSource
 from .._legacy_keys.reading import Reader as KeysReader

@@ -13,6 +13,7 @@ from ..._adapters.conversations import unescaped
 from ..._adapters.conversations.user import TITLE, check_page, remove_jobs
 from ..._base.pickles import stored_in
 from ..._core.arguments import check
+from ..._core.steps import Steps, answer_to, read_pages
 from ..._kv import keys as kv
 from ..._logs import sessions, views
 from ..._logs.writes import Write
@@ -20,7 +21,7 @@ from ..._replies import layout as replies
 from ..._replies.pending import has_question
 from .._common import keys
 from .._common.runner import Runner
-from .._common.steps import LARGEST_PAGE, Steps, answer_to, read_pages, read_revisions
+from .._common.steps import LARGEST_PAGE, read_revisions
 from .._log.codec import Codec
 from .._log.committing import commit
 from .._log.ownership import is_thread

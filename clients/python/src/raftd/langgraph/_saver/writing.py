@@ -12,10 +12,11 @@ from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMet
 from langgraph.checkpoint.serde.types import ERROR, INTERRUPT
 
 from ... import Conflict, Exists
+from ..._core.steps import Steps
 from .._common.checkpoints import SavedCheckpoint, rebuilt_channels
 from .._common.exclusive import Run, conflict
 from .._common.keys import HEAD, Address, marker_key
-from .._common.steps import Change, Overtaken, Steps, attempt
+from .._common.steps import Change, Overtaken, attempt
 from .._common.writes import numbered
 from .._log.appending import Appender, Draft, Value
 from .._log.codec import Codec

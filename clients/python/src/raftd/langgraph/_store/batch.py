@@ -12,21 +12,11 @@ from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op,
 
 from ... import Conflict, Delete, KeyValue, Put, RevisionIs
 from ..._adapters.files import Closing, Files, Sweep
+from ..._core.steps import Steps, answer_to
 from ..._http.messages import Call, Page
 from ..._kv import keys as kv
 from .._common.capacity import refresh_unless_full
-from .._common.steps import (
-    LARGEST_PAGE,
-    LARGEST_TRANSACTION,
-    Change,
-    Pacer,
-    Steps,
-    answer_to,
-    attempt,
-    batches,
-    read,
-    repeated,
-)
+from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Change, Pacer, attempt, batches, read, repeated
 from .._common.sweeper import seconds
 from . import vectors
 from .filters import has_fields

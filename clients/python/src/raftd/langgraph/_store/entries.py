@@ -12,10 +12,11 @@ from pydantic_core import core_schema as schema
 
 from ... import Get, KeyValue, WrongAddress
 from ..._core.failover import RETRIED
+from ..._core.steps import Steps, answer_to
 from ..._http.messages import Answer, Call, Request, key_of, query
 from ..._kv import keys as kv
 from ..._kv.transactions import transaction
-from .._common.steps import LARGEST_PAGE, Steps, answer_to, read
+from .._common.steps import LARGEST_PAGE, read
 
 MAX_SINGLE_READS = 4
 MAX_SUPERSEDED_BYTES = 2 * 1024 * 1024

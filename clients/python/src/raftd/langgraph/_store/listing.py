@@ -4,7 +4,8 @@ from bisect import bisect_left, insort
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from .._common.steps import Pacer, Steps
+from ..._core.steps import Steps
+from .._common.steps import Pacer
 from .items import Listed
 from .matrix import FLOAT_BYTES, Matrix, Row
 

@@ -7,7 +7,8 @@ from importlib import import_module
 from itertools import groupby
 from typing import Any
 
-from .._common.steps import Pacer, Steps
+from ..._core.steps import Steps
+from .._common.steps import Pacer
 from .items import Listed
 
 BLOCK_ROWS = 256

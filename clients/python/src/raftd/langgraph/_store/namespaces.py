@@ -11,9 +11,10 @@ from typing import TypeVar
 from langgraph.store.base import ListNamespacesOp
 
 from ... import KeyValue
+from ..._core.steps import Steps, answer_to
 from ..._http.messages import Answer, Call, Page, Request, key_of, query
 from ..._kv import keys as kv
-from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Steps, answer_to
+from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION
 from .filters import meets
 from .items import END, NAME_MARK, Namespace, namespace_prefix, place_of
 from .reader import Reader

@@ -12,10 +12,11 @@ from time import monotonic
 from ... import KeyValue, WrongAddress
 from ..._adapters.cache import Cache
 from ..._core.access import Access
+from ..._core.steps import Steps, answer_to, read_pages
 from ..._heaps import tags as heaps
 from ..._http.messages import Answer, Page
 from ..._kv import keys as kv
-from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer, Steps, answer_to, read_pages
+from .._common.steps import LARGEST_PAGE, LARGEST_TRANSACTION, Overtaken, Pacer
 from .entries import MAX_SINGLE_READS, Changes, entries_of, read_changes, read_entries, read_singly, scan_pages
 from .items import END, Listed, StoredItem
 from .listing import Listing, Updates

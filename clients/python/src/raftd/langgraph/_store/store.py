@@ -13,8 +13,9 @@ from langgraph.store.base import BaseStore, IndexConfig, Op, PutOp, Result, TTLC
 
 from ... import AsyncClient, Client, Lease
 from ..._adapters.fence import Fence, fencing
+from ..._core.steps import Steps
 from .._common.runner import Runner
-from .._common.steps import PART_SIZE, Steps
+from .._common.steps import PART_SIZE
 from .._common.sweeper import Sweeper, seconds
 from .._saver.saver import fence_of_graph
 from .batch import Batch, sweep

@@ -11,7 +11,7 @@ from typing import Any
 from weakref import WeakValueDictionary
 
 from ... import Unavailable
-from .._common.steps import Steps, Task
+from ..._core.steps import Steps, Task
 from .listing import Listing
 
 

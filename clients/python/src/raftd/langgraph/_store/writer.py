@@ -9,8 +9,9 @@ from ... import Conflict, Delete, Exists, InvalidRequest, KeyValue, Missing, Put
 from ..._adapters.files import File, Files, UploadClosed, deferring_cleanup
 from ..._base.errors import Forbidden, Unauthorized, WrongAddress
 from ..._base.sources import Source
+from ..._core.steps import Steps
 from .._common.keys import LONGEST_KEY
-from .._common.steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, batches, repeated
+from .._common.steps import LARGEST_TRANSACTION, Change, Overtaken, batches, repeated
 from .entries import read_entries
 from .items import StoredItem
 
