@@ -118,7 +118,7 @@ def test_two_adk_servers_share_an_artifact(urls, serve, tmp_path, random):
         assert is_same
 
 
-@pytest.mark.nightly(job="framework-versions")
+@pytest.mark.nightly(job="frameworks")
 def test_langgraph_dev(urls, serve, tmp_path, tmp_path_factory, monkeypatch):
     monkeypatch.setenv("LANGGRAPH_CLI_NO_ANALYTICS", "1")
     monkeypatch.setenv("LANGGRAPH_NO_VERSION_CHECK", "true")

@@ -19,6 +19,6 @@ def test_a_node_that_continues_after_a_confirmation(node, agent):
     check_agents(AdkChat, node.url, agent, 1)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_many_agents(node, seed):
     check_agents(AdkChat, node.url, seed, 200)

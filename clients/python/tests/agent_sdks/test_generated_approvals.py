@@ -23,7 +23,7 @@ def test_a_few_agents(node, guide):
     assert check_decisions(guide, node.url, 1, 1 if guide is ClaudeGuide else 3)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_many_agents(node, guide, seed):
     assert check_decisions(guide, node.url, seed, 200)
 
@@ -33,6 +33,6 @@ def test_retried_jobs_of_a_few_agents(node, guide):
     check_failures(guide, node.url, 1, 1 if guide is ClaudeGuide else 3)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_retried_jobs_of_many_agents(node, guide, seed):
     check_failures(guide, node.url, seed, 50)

@@ -37,6 +37,6 @@ def test_an_answer_after_a_decision_survives_without_the_marker_of_its_branch(no
     asyncio.run(main())
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_many_agents(node, claude_home, seed):
     check_agents(ClaudeChat, node.url, seed, 20)

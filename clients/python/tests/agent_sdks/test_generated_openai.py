@@ -63,6 +63,6 @@ def test_partial_text_is_kept_after_a_filtered_handoff(node, seed, wrapper):
     assert asyncio.run(main()) > 0
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_many_agents(node, seed):
     check_agents(OpenAIChat, node.url, seed, 200)

@@ -42,7 +42,7 @@ def test_all_private_names_are_listed():
         assert listed <= words <= listed | public, file.name
 
 
-@pytest.mark.nightly(job="framework-drift")
+@pytest.mark.nightly(job="frameworks")
 @pytest.mark.parametrize("name", NAMES.split())
 def test_a_renamed_name(name, tmp_path):
     tests = {f'"{name}"': ["drift/test_claude.py::test_a_conversation_with_crashes_and_an_approval"]}

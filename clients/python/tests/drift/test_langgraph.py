@@ -45,7 +45,7 @@ def test_all_private_names_are_listed():
     ADAPTER.check_names()
 
 
-@pytest.mark.nightly(job="framework-drift")
+@pytest.mark.nightly(job="frameworks")
 @pytest.mark.parametrize("name", [*ADAPTER.names, *OTHERS.names])
 def test_a_renamed_name(name, tmp_path):
     (ADAPTER if name in ADAPTER.names else OTHERS).check_renamed(name, tmp_path)

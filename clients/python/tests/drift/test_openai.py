@@ -89,7 +89,7 @@ def test_an_unlisted_name_is_found(source):
     assert ADAPTER.used_in(source) - ADAPTER.names.keys()
 
 
-@pytest.mark.nightly(job="framework-drift")
+@pytest.mark.nightly(job="frameworks")
 @pytest.mark.parametrize("name", ADAPTER.names | INDIRECT)
 def test_a_renamed_name(name, tmp_path):
     replace(ADAPTER, names=ADAPTER.names | INDIRECT).check_renamed(name, tmp_path)

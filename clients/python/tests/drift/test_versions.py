@@ -50,7 +50,7 @@ def test_a_package_below_its_minimum_fails_the_import(package, tmp_path):
     assert f'"{package}>={minimum}"' in (TESTS.parent / "pyproject.toml").read_text()
 
 
-@pytest.mark.nightly(job="framework-versions")
+@pytest.mark.nightly(job="frameworks")
 @pytest.mark.parametrize("release", ["oldest", "newest"])
 @pytest.mark.parametrize("adapter", ADAPTERS)
 def test_an_adapter(adapter, release, tmp_path):
@@ -65,6 +65,6 @@ def test_an_adapter(adapter, release, tmp_path):
     version = "import importlib.metadata as m, sys; print({name: m.version(name) for name in sys.argv[1:]})"
     subprocess.run([python, "-c", version, *packages], check=True)
     tests = [file for pattern in patterns for file in sorted(TESTS.glob(pattern))]
-    tiers = "not nightly or nightly(job='generated-agents') or nightly(job='replies')"
+    tiers = "not nightly or nightly(job='replies')"
     agents = os.environ.get("RAFTD_SEEDS", "1" if adapter == "claude" else "5")
     run_tests(python, tests, tmp_path, "-n2", "-m", tiers, RAFTD_SEEDS=agents, TESTBED_UNPINNED="1")

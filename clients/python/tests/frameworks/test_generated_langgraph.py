@@ -15,7 +15,7 @@ def test_a_few_agents(node):
     check_agents(GraphChat, node.url, 7, 2)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_many_agents(node, seed):
     check_agents(GraphChat, node.url, seed, 200)
 
@@ -25,7 +25,7 @@ def test_old_clicks_in_a_few_agents(node):
     assert check_clicks(node.url, 13, 2)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_old_clicks_in_many_agents(node, seed):
     check_clicks(node.url, seed, 100)
 
@@ -35,7 +35,7 @@ def test_questions_during_the_approvals_of_a_few_agents(node):
     assert check_decisions(GraphApplication, node.url, 1, 2)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_questions_during_the_approvals_of_many_agents(node, seed):
     check_decisions(GraphApplication, node.url, seed, 200)
 
@@ -45,6 +45,6 @@ def test_retried_jobs_of_a_few_agents(node):
     check_failures(GraphApplication, node.url, 1, 3)
 
 
-@pytest.mark.nightly(job="generated-agents")
+@pytest.mark.nightly(job="replies")
 def test_retried_jobs_of_many_agents(node, seed):
     check_failures(GraphApplication, node.url, seed, 50)

@@ -13,7 +13,7 @@ from .fleet import KINDS, Fleet, Violation
 from .judge import Judge
 
 pytestmark = pytest.mark.debian("nodejs")
-NIGHTLY = pytest.mark.nightly(job="jobs")
+NIGHTLY = pytest.mark.nightly(job="faults")
 EPISODES = ["stall", "failure", "outage", "fatal", "deployment", "backlog", "time_limit", "cancellation"]
 
 WORKER = "_async/worker.py"

@@ -59,7 +59,7 @@ def described(graph):
     return history, (root, sorted(repr((step, each.get("log"), each.get("document"))) for step, each in values))
 
 
-@pytest.mark.parametrize("graphs", [4, pytest.param(200, marks=pytest.mark.nightly(job="langgraph-logs"))])
+@pytest.mark.parametrize("graphs", [4, pytest.param(200, marks=pytest.mark.nightly(job="frameworks"))])
 def test_histories_are_those_of_sqlite(graphs, random, tiny_segments):
     for seed in random.sample(range(10**6), graphs):
         print("graph", seed)

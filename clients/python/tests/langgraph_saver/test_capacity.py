@@ -39,7 +39,7 @@ def talk(urls, threads, turns, size):
 
 @pytest.mark.parametrize(
     ("limit", "threads", "turns", "size", "workers"),
-    [(1, 6, 6, 40_000, 0), pytest.param(64, 500, 100, 1000, 2, marks=pytest.mark.nightly(job="langgraph-logs"))],
+    [(1, 6, 6, 40_000, 0), pytest.param(64, 500, 100, 1000, 2, marks=pytest.mark.nightly(job="frameworks"))],
 )
 def test_threads_exceed_the_state_limit_and_continue_after_a_restore(
     limit, threads, turns, size, workers, programs, tmp_path, random

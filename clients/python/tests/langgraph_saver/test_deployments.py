@@ -67,7 +67,7 @@ def test_keys_that_are_imported_beside_a_log_are_reported_and_merged(client, old
     assert ["old"] in states and ["new"] in states
 
 
-@pytest.mark.nightly(job="langgraph-logs")
+@pytest.mark.nightly(job="frameworks")
 def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client, old_saver, random):
     def work(saver, name, thread):
         acknowledged = []

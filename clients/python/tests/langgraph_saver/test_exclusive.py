@@ -159,7 +159,7 @@ async def race(random):
     return sum(isinstance(each, Conflict) for each in results)
 
 
-@pytest.mark.parametrize("seeds", [30, pytest.param(2000, marks=pytest.mark.nightly(job="langgraph-logs"))])
+@pytest.mark.parametrize("seeds", [30, pytest.param(2000, marks=pytest.mark.nightly(job="frameworks"))])
 def test_each_run_that_succeeds_is_in_the_thread(seeds, random):
     conflicts = 0
     for seed in random.sample(range(10**6), seeds):

@@ -39,7 +39,7 @@ def only_logs(urls):
 @pytest.mark.parametrize(
     "way",
     [
-        way if way in QUICK_WAYS else pytest.param(way, marks=pytest.mark.nightly(job="langgraph-logs"))
+        way if way in QUICK_WAYS else pytest.param(way, marks=pytest.mark.nightly(job="frameworks"))
         for way in test_conformance.WAYS
     ],
 )
@@ -47,7 +47,7 @@ def test_all_capabilities_pass_while_the_leader_is_killed(way, cluster, urls, ra
     test_conformance.test_all_capabilities_pass(way, cluster, urls, random)
 
 
-@pytest.mark.nightly(job="langgraph-logs")
+@pytest.mark.nightly(job="frameworks")
 @pytest.mark.parametrize("serde", [None, ENCRYPTED], ids=["plain", "encrypted"])
 def test_all_capabilities_pass_if_every_read_is_from_the_archive(serde, cluster, client, monkeypatch):
     archived = []

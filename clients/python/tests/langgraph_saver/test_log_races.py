@@ -28,7 +28,7 @@ def writer_of():
     return RaftdSaver
 
 
-@pytest.mark.parametrize("rounds", [25, pytest.param(1000, marks=pytest.mark.nightly(job="langgraph-logs"))])
+@pytest.mark.parametrize("rounds", [25, pytest.param(1000, marks=pytest.mark.nightly(job="frameworks"))])
 def test_whatever_overtakes_whatever_all_checkpoints_are_whole(rounds, random):
     test_races.race_at_random(thread(RaftdSaver), rounds, random)
 
