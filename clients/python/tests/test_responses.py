@@ -3,7 +3,7 @@
 import gzip
 
 import pytest
-from raftd._http.encodings import decoded
+from raftd._http.encodings import check_streamable, decoded
 from raftd._http.network import NetworkError
 from raftd._http.responses import MAX_HEAD_BYTES, ResponseParser
 
@@ -30,10 +30,9 @@ INTERIM = b"".join(b"HTTP/1.1 %d Wait\r\nLink: a\r\n\r\n" % status for status in
         ("GET", b"\r\n" + SIZED.replace(b"\r", b"") + b"ab", b"ab", True),
         ("GET", SIZED.replace(b": ", b":\r\n\t ") + b"ab", b"ab", True),
         ("GET", SIZED.replace(b"Empty:", b"Empty: \xe9\r\n Content-Length: 1") + b"ab", b"ab", True),
-        ("GET", SIZED.replace(b"Empty:", b"Content-Length: 2, 2") + b"ab", b"ab", True),
         ("GET", SIZED.replace(b"Empty:", b"Connection: Close\r\nConnection: x") + b"ab", b"ab", False),
-        ("GET", CHUNKED.replace(b"chunked", b", Chunked\t,") + b"2\r\nab\r\n0\r\n\r\n", b"ab", True),
-        ("GET", CHUNKED + b'02\t; x = "y"\r\nab\r\n00 \r\nA: b\r\n c\r\n\r\n', b"ab", True),
+        ("GET", CHUNKED.replace(b"chunked", b", Chunked ") + b"2\r\nab\r\n0\r\n\r\n", b"ab", True),
+        ("GET", CHUNKED + b'02 ;x="y"\r\nab\r\n00 \r\nA: b\r\n c\r\n\r\n', b"ab", True),
         ("GET", CHUNKED.replace(b"Empty:", b"Content-Length: 1") + b"2\r\nab\r\n0\r\n\r\n", b"ab", False),
         ("HEAD", SIZED, b"", True),
         ("HEAD", INTERIM + CHUNKED, b"", True),
@@ -68,12 +67,16 @@ def test_a_truncated_response_is_an_error(data: bytes) -> None:
         b"SSH-2.0\r\n",
         b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n",
         OK + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\n",
+        OK + b"Content-Length: 2, 2\r\n\r\nab",
+        OK + b"Content-Length : 2\r\n\r\nab",
+        SIZED.replace(b"200", b"099"),
         OK + b"Content-Length: +2\r\n\r\nab",
         OK + b"Content-Length:\r\n\r\nab",
         OK + b"Transfer-Encoding : chunked\r\n\r\n",
         CHUNKED + b"-1\r\n",
         CHUNKED + b"1\r\nab\r\n",
         CHUNKED + b"1;" + b"x" * MAX_HEAD_BYTES,
+        CHUNKED + b"0\r\nTrailer: " + b"x" * MAX_HEAD_BYTES,
         OK + b"Endless: " + b"x" * MAX_HEAD_BYTES,
         OK + b"Long: " + b"x" * MAX_HEAD_BYTES + b"\r\n\r\n",
     ],
@@ -100,3 +103,12 @@ def test_transfer_codings_are_decoded_or_rejected() -> None:
     for coding, body in [(b"gzip", packed[:-1]), (b"compress, chunked", chunks), (b"chunked, identity", chunks)]:
         with pytest.raises(NetworkError, match="cannot decode"):
             body_of(b"Transfer-Encoding: " + coding, body)
+
+
+@pytest.mark.parametrize("coding", [b"chunked\t", b"chunked,"])
+def test_chunks_that_httptools_leaves_in_the_body_are_not_streamed(coding: bytes) -> None:
+    response = ResponseParser()
+    response.feed(CHUNKED.replace(b"chunked", coding) + b"2\r\nab\r\n")
+    if response.take_body() != b"ab":
+        with pytest.raises(NetworkError, match="cannot decode"):
+            check_streamable(response.codings)

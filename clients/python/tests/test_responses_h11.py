@@ -108,7 +108,7 @@ def check(method: str, data: bytes, expected: Response | None) -> None:
 
 
 def generate(random: Random, framing: str, method: str = "GET", status: int = 200) -> bytes:
-    """A valid response. Many are spelled as a node spells them, for which the parser has a fast path."""
+    """A valid response."""
 
     def mostly(usual: bytes, *others: bytes) -> bytes:
         return usual if random.random() < 0.75 else random.choice(others)
@@ -130,7 +130,7 @@ def generate(random: Random, framing: str, method: str = "GET", status: int = 20
     body = b"".join(parts)
     required = []
     if framing == "length":
-        length = mostly(b"N", b"0N", b"N, N", b"N\r\nContent-Length: N").replace(b"N", b"%d" % len(body))
+        length = mostly(b"N", b"0N").replace(b"N", b"%d" % len(body))
         required = [mostly(b"Content-Length: ", b"content-LENGTH:\t") + length]
     elif framing == "chunks":
         required = [mostly(b"Transfer-Encoding: chunked", b"transfer-encoding:Chunked ")]
@@ -141,7 +141,7 @@ def generate(random: Random, framing: str, method: str = "GET", status: int = 20
 
 def test_valid_responses(random: Random) -> None:
     for framing, method, status in product(FRAMINGS, ["GET", "PUT", "HEAD"], STATUSES + [200] * 10):
-        data = generate(random, framing, method, status) + random.choice([b""] * 8 + [b"\r\n", SIZED])
+        data = generate(random, framing, method, status) + random.choice([b""] * 8 + [b"x", SIZED])
         assert (expected := by_h11(method, data)), data
         check(method, data, expected)
 
@@ -171,48 +171,18 @@ def test_malformed_responses(place: bytes, defects: list[bytes], random: Random)
 
 
 def test_responses_with_a_random_edit(random: Random) -> None:
-    """The client may accept more than h11 (TOLERATED), but its result never depends on the split."""
+    """The two parsers tolerate different defects. If both accept a response, they agree, however it is split."""
     for framing in FRAMINGS * 30:
         valid = generate(random, framing)
         point = random.randrange(len(valid))
         byte = bytes([random.choice(b"\r\n\t :;,01aF\0\xff")])
         data = valid[:point] + random.choice([b"", byte, byte + valid[point : point + 1]]) + valid[point + 1 :]
-        # The last two tests of this file cover these differences.
-        if b"HTTP/0." not in data and not (framing == "chunks" and re.search(rb"\nContent-Length:", data)):
-            check("GET", data, by_h11("GET", data) or by_client(ResponseParser(), "GET", [data]))
-
-
-# The deliberate differences. Section numbers refer to RFC 9112. test_responses.py checks the size limits.
-
-TOLERATED = {
-    "blank lines before the status line": (SIZED, OK, b"\r\n\n" + OK),
-    "an indented line after the status line is ignored (2.2)": (SIZED, OK, OK + b" A: b\r\n"),
-    "control characters in the reason": (SIZED, b"OK", b"O\0\rK"),
-    "a status below 100 is interim": (SIZED, OK, b"HTTP/1.1 099 A\r\n\r\n" + OK),
-    "empty elements in a list of lengths": (SIZED, b": 2", b": ,2,"),
-    "empty elements in a list of codings": (CHUNKED, b"chunked", b",chunked,"),
-    "other transfer codings are left to the decoder (6.1)": (CHUNKED, b"chunked", b"gzip, chunked"),
-    "without a final chunked, the EOF ends the body (6.3)": (OK + b"\r\nab", OK, OK + b"Transfer-Encoding: gzip\r\n"),
-    "the length is not validated without a body (6.3)": (SIZED.replace(b"200", b"304"), b": 2", b": x"),
-    "a bare LF around a chunk": (CHUNKED, b"\r\nab\r\n", b"\nab\n"),
-    "whitespace before a chunk extension (7.1.1)": (CHUNKED, b"\n2", b"\n2 ;a"),
-    "a chunk size of over 20 digits": (CHUNKED, b"\n2", b"\n%021x" % 2),
-    "trailers are not validated": (CHUNKED, b"\n0\r\n", b"\n0\r\nno field\r\n"),
-}
-"""A valid response, and a replacement in it that h11 rejects and that does not change the client's result."""
-
-
-@pytest.mark.parametrize(("valid", "old", "new"), TOLERATED.values(), ids=list(TOLERATED))
-def test_only_the_client_tolerates(valid: bytes, old: bytes, new: bytes) -> None:
-    data = valid.replace(old, new)
-    assert by_h11("GET", data) is None and (expected := by_h11("GET", valid))
-    check("GET", data, expected)
-
-
-def test_only_the_client_accepts_control_characters_in_a_value() -> None:
-    data = SIZED.replace(OK, OK + b"A: b\0\rc\r\n")
-    assert by_h11("GET", data) is None
-    check("GET", data, Response(200, {"a": "b\0\rc"}, b"ab", needs_eof=False, allows_reuse=True))
+        results = [by_client(ResponseParser(), "GET", pieces) for pieces in splits(data)]
+        contents = {each and (each.status, each.body) for each in results}
+        assert len(contents) == 1, data
+        # With an invalid value, the chunks may stay in the body: test_responses.py covers that.
+        if results[0] and (expected := by_h11("GET", data)) and not re.search(rb"(?i)chunked[ ]*[\t,]", data):
+            assert contents == {(expected.status, expected.body)}, data
 
 
 @pytest.mark.parametrize("version", [b"0.9", b"2.0"])

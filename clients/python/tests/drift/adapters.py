@@ -31,15 +31,15 @@ class Adapter:
     """Names of raftd that also occur in the framework."""
 
     def check_names(self) -> None:
-        """All private names are listed, and only `_internals.py` uses them or reads the call stack."""
+        """All private names are listed, and only the module `internals` uses them or reads the call stack."""
         problems = []
         folder = Path(raftd.__file__).with_name(self.folder)
         sources = {file.relative_to(folder): file.read_text() for file in sorted(folder.rglob("*.py"))}
         for file, source in sources.items():
             used = self.used_in(source)
             problems += [f"{file}: {name} is not listed" for name in sorted(used - self.names.keys())]
-            if file.name != "_internals.py":
-                problems += [f"{file}: move {name} to _internals.py" for name in sorted(used & self.names.keys())]
+            if not file.name.endswith("internals.py"):
+                problems += [f"{file}: move {name} to `internals`" for name in sorted(used & self.names.keys())]
                 problems += [f"{file} reads the call stack"] if STACK.search(source) else []
         for name in self.names:
             if name.rpartition(".")[2] not in self._words or not any(name in each for each in sources.values()):

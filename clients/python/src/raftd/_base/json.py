@@ -11,6 +11,7 @@ MAX_DEPTH = 48
 """The deepest nesting that raftd accepts in `data`."""
 
 _CONTAINERS = (dict, list, tuple)
+_PLAIN = json.JSONDecoder()
 # Decimal is exempt from Python's limit on the digits of an int.
 _SCALARS = json.JSONDecoder(parse_int=lambda digits: int(Decimal(digits)))
 _PUNCTUATION = re.compile(r"[\s,:]*")
@@ -70,7 +71,7 @@ def dumps(data: Any) -> str:
 def loads(text: str | bytes) -> Any:
     """The inverse of `dumps`. Raises ValueError."""
     try:
-        return json.loads(text)
+        return _PLAIN.decode(text) if isinstance(text, str) else json.loads(text)
     except json.JSONDecodeError:
         raise
     except (ValueError, RecursionError):

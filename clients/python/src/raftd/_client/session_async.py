@@ -96,7 +96,7 @@ class AsyncSession:
         unless the entry gets `expected_index` and `expected_head` is the latest output heap (None: the log must be
         empty)."""
         if output_heap is UNSET:
-            if not (isinstance(code, Mapping) or _json.is_record(code)):
+            if not (isinstance(code, (dict, Mapping)) or _json.is_record(code)):
                 raise TypeError("append takes a step as code and output_heap: for a message, use append_message")
             if expected_head is not UNSET or (input_heap, output_fs, meta, tags, expected_index) != (None,) * 5:
                 raise TypeError("a message takes none of the options of a step: for conditions, use write")

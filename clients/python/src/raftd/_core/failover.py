@@ -166,7 +166,7 @@ def _report(node: Node, problem: str) -> None:
 
 def _is_final(call: Call[T], answer: Answer) -> bool:
     """Gateways have statuses of their own, such as Cloudflare's 520 to 530."""
-    is_retried = answer.status in RETRIED or (answer.status > max(RETRIED) and not answer.has_version)
+    is_retried = answer.status in RETRIED or (answer.status > 504 and not answer.has_version)
     return not is_retried or call.accepts(answer)
 
 

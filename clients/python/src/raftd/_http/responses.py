@@ -1,53 +1,41 @@
-"""Parses HTTP/1.1 responses as RFC 9112 tells a client to. Section numbers refer to it."""
+"""Reads HTTP/1.1 responses with httptools. Section numbers refer to RFC 9112."""
 
 import re
 from collections.abc import Iterator, Mapping
+from types import SimpleNamespace
+
+from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 
 from .network import NetworkError
 
 MAX_HEAD_BYTES = 100 * 1024
-"""It also limits a chunk's size line and a trailer field."""
+"""It also limits the bytes between two parts of a body: a chunk's size line, and the trailer fields."""
 
 _BLANK_LINE = re.compile(rb"\n\r?\n")
 _FOLD = re.compile(rb"\r?\n[ \t]+")
-_HEAD = re.compile(rb"HTTP/1\.(\d) (\d{3})(?: .*|\r)?(?:\n[-\w!#$%&'*+.^`|~]+:.*)*")
-_PLAIN_HEAD = re.compile(
-    rb"HTTP/1\.1 (20[01]) .*%(other)b\nContent-Length: ([1-9]\d{0,15})\r%(other)b\n\r\n"
-    % {b"other": rb"(?:\n(?:Content-Type|Date|ETag|Location|Raftd-[-\w]+|Vary|Cache-Control):.*)*"}
-)
-"""A node's usual response. It has no header that needs a closer look, which saves a tenth of a call's CPU time."""
-_CHUNK_SIZE = re.compile(rb"([0-9a-fA-F]+)[ \t]*(?:;.*|\r)?")
-
-
-class _Part:
-    """The parts of a response. An Enum would be slower."""
-
-    HEAD = "head"
-    BODY = "body"
-    REST = "all bytes up to the EOF"
-    CHUNK_SIZE = "chunk size"
-    CHUNK = "chunk"
-    CHUNK_END = "line break after a chunk"
-    TRAILER = "trailer"
+_CHUNKED = re.compile(rb"^transfer-encoding:.*chunked *\r?$", re.MULTILINE)
+"""After a tab or a comma, httptools leaves the chunks in the body."""
 
 
 class Headers(Mapping[str, str]):
-    """The fields of a valid head, by lower-case name. Most are never used, so each is decoded on demand."""
+    """The fields of a head that httptools has validated, by lower-case name. Most are never used, so each is decoded on
+    demand. Taking them all from httptools would cost over 5 % of an append's CPU time."""
 
     def __init__(self, head: bytes):
-        self._head = head
-        self._lowered = head.lower()
+        # Folded lines (5.2) are rare, and the search is cheaper than the substitution.
+        self._head = _FOLD.sub(b" ", head) if head.find(b"\n ") >= 0 or head.find(b"\t") >= 0 else head
+        self.lowered = self._head.lower()
 
     def __contains__(self, name: object) -> bool:
-        return self._lowered.find(f"\n{name}:".encode()) >= 0
+        return self.lowered.find(f"\n{name}:".encode()) >= 0
 
     def __getitem__(self, name: str) -> str:
-        if (start := self._lowered.rfind(f"\n{name}:".encode())) < 0:
+        if (start := self.lowered.rfind(f"\n{name}:".encode())) < 0:
             raise KeyError(name)
         return self._head[start + len(name) + 2 :].partition(b"\n")[0].strip().decode("latin-1")
 
     def __iter__(self) -> Iterator[str]:
-        return iter({line.partition(b":")[0].decode() for line in self._lowered.split(b"\n")[1:]})
+        return iter({line.partition(b":")[0].decode() for line in self.lowered.rstrip().split(b"\n")[1:]})
 
     def __len__(self) -> int:
         return sum(1 for _ in self)
@@ -55,30 +43,50 @@ class Headers(Mapping[str, str]):
     def members(self, name: bytes) -> list[bytes]:
         """The elements of a list in all fields with this name, in lower case."""
         found: list[bytes] = []
-        for rest in self._lowered.split(b"\n%b:" % name)[1:]:
+        for rest in self.lowered.split(b"\n%b:" % name)[1:]:
             found += filter(None, map(bytes.strip, rest.partition(b"\n")[0].split(b",")))
         return found
 
 
 class ResponseParser:
-    """The current response of one connection."""
+    """The current response of one connection.
+
+    httptools gets no callback that is written in Python, since it would turn a Ctrl-C there into a parse error. So each
+    head is fed to it separately, and examined afterwards."""
 
     def __init__(self) -> None:
         self.parts: list[bytes] = []
         """Of the body, since `take_body`."""
-        self.codings: list[bytes] = []
-        """The content and transfer codings that the body still has, in the order in which they were applied."""
-        self._unparsed = b""
-        """The start of a head or a line."""
-        self._remaining = 0
-        """The bytes that are missing of the body, or of the current chunk."""
-        self._keeps_alive = False
+        self._unbegun: list[None] = []
+        """Has an item until the message begins. `pop` fails for another one, which stops the parser."""
+        self._unfinished: list[None] = []
+        """Has an item until the message ends."""
+        self._parser = self._new_parser()
         self.expect("GET")
+
+    def _new_parser(self) -> HttpResponseParser:
+        callbacks = SimpleNamespace(
+            on_message_begin=self._unbegun.pop,
+            on_body=self.parts.append,
+            on_message_complete=self._unfinished.pop,
+        )
+        parser = HttpResponseParser(callbacks)
+        # A client may accept these (2.2, 2.3, 5.2, 6.3, 7.1.1). They endanger only a proxy, which passes messages on.
+        parser.set_dangerous_leniencies(
+            lenient_chunked_length=True,
+            lenient_headers=True,
+            lenient_keep_alive=True,
+            lenient_optional_cr_before_lf=True,
+            lenient_spaces_after_chunk_size=True,
+            lenient_version=True,
+        )
+        return parser
 
     def expect(self, method: str) -> None:
         """Begins the response to a new request."""
         self._method = method
-        self._expected = _Part.HEAD
+        self._head = b""
+        self._framing_bytes = 0
         self.parts.clear()
         self.status = 0
         """0 until the head of the final response is complete."""
@@ -89,18 +97,20 @@ class ResponseParser:
         """Empty data is the EOF. Raises NetworkError."""
         if not data:
             return self._end()
-        if self._unparsed:
-            data, self._unparsed = self._unparsed + data, b""
-        position = 0
-        while position < len(data) and not self.is_complete:
-            if self._expected is _Part.HEAD:
-                position = self._head(data, position)
-            elif self._expected in (_Part.BODY, _Part.CHUNK, _Part.REST):
-                position = self._take(data, position)
-            else:
-                position = self._chunk_line(data, position)
-        if position < len(data):
-            self.allows_reuse = False
+        try:
+            while data and not self.status:
+                data = self._feed_head(data)
+            if data and self.is_complete:
+                self.allows_reuse = False
+            elif data:
+                self._feed_body(data)
+        except HttpParserUpgrade:
+            raise _invalid("it switches to another protocol") from None
+        except HttpParserError as error:
+            if self._unfinished or not self.status:
+                raise _invalid(str(error)) from None
+            # The server has sent something after its response.
+            self.is_complete = True
 
     def take_body(self) -> bytes:
         body = b"".join(self.parts)
@@ -110,99 +120,70 @@ class ResponseParser:
     def _end(self) -> None:
         if not self.status:
             raise NetworkError("the server disconnected without sending a response")
-        if self._expected is not _Part.REST:
+        if self._is_chunked or ("content-length" in self.headers and not self._has_transfer_coding):
             raise NetworkError("the server disconnected before the end of its response")
         self.is_complete = True
 
-    def _complete(self) -> None:
-        self.is_complete = True
-        self.allows_reuse = self._keeps_alive
-
-    def _keep(self, data: bytes, start: int) -> int:
-        """Saves the rest of the data until more arrives."""
-        if len(data) - start > MAX_HEAD_BYTES:
-            raise NetworkError(f"the headers of the response exceed {MAX_HEAD_BYTES} bytes")
-        self._unparsed = data[start:]
-        return len(data)
-
-    # These consume data from `start` on, and return the position after it.
-
-    def _head(self, data: bytes, start: int) -> int:
-        if self._method != "HEAD" and (plain := _PLAIN_HEAD.match(data, start, start + MAX_HEAD_BYTES)):
-            self.headers = Headers(data[start : plain.end() - 3])
-            self.status, self._remaining = int(plain[1]), int(plain[2])
-            self.codings, self._keeps_alive, self._expected = [], True, _Part.BODY
-            return plain.end()
-        if data[start] in b"\r\n":
-            return start + 1
-        if (end := _BLANK_LINE.search(data, start, start + MAX_HEAD_BYTES)) is None:
-            if not b"HTTP/1.".startswith(data[start : start + 7]):
-                raise _invalid("it has no status line")
-            return self._keep(data, start)
-        head = data[start : end.start()]
-        # Folded lines (5.2) are rare, so they are looked for only after a failure.
-        if not (match := _HEAD.fullmatch(head) or _HEAD.fullmatch(head := _FOLD.sub(b" ", head))):
-            raise _invalid("its status line or a header is malformed")
-        status = int(match[2])
-        if status == 101:
+    def _feed_head(self, data: bytes) -> bytes:
+        """Returns the data after the head."""
+        if start := len(self._head):
+            data, self._head = self._head + data, b""
+        else:
+            data = data.lstrip(b"\r\n")
+            self._unbegun[:] = self._unfinished[:] = (None,)
+        if not (blank_line := _BLANK_LINE.search(data, 0, MAX_HEAD_BYTES)):
+            if len(data) > MAX_HEAD_BYTES:
+                raise _too_long()
+            self._head = data
+            self._parser.feed_data(data[start:])
+            return b""
+        end = blank_line.end()
+        self._parser.feed_data(data[start:end])
+        status, version = self._parser.get_status_code(), data[:8]
+        if status == 101 or status < 100 or version[:7] != b"HTTP/1.":
             raise _invalid("it switches to another protocol")
         if status >= 200:
-            self.headers = Headers(head)
-            self._keeps_alive = match[1] != b"0" and b"close" not in self.headers.members(b"connection")
-            self._begin_body(has_body=self._method != "HEAD" and status not in (204, 304))
+            self._keeps_alive = version != b"HTTP/1.0"
+            self._begin_body(Headers(data[:end]))
             self.status = status
-        return end.end()
+        return data[end:]
 
-    def _begin_body(self, has_body: bool) -> None:
-        """Determines its length (6.3)."""
-        lengths = self.headers.members(b"content-length")
-        transfer = self.headers.members(b"transfer-encoding")
-        is_chunked = transfer[-1:] == [b"chunked"]
-        self.codings = self.headers.members(b"content-encoding") + (transfer[:-1] if is_chunked else transfer)
-        if not has_body:
-            self._complete()
-        elif transfer:
-            self._keeps_alive &= not lengths
-            self._expected = _Part.CHUNK_SIZE if is_chunked else _Part.REST
-        elif lengths or "content-length" in self.headers:
-            if len(set(lengths)) != 1 or not lengths[0].isdigit() or len(lengths[0]) > 100:
-                raise _invalid("its Content-Length is not one number")
-            self._expected = _Part.BODY
-            self._remaining = int(lengths[0])
-            if not self._remaining:
-                self._complete()
+    def _begin_body(self, headers: Headers) -> None:
+        self.headers = headers
+        self.codings: list[bytes] = []
+        """The content and transfer codings that the body still has, in the order in which they were applied."""
+        self._has_transfer_coding = self._is_chunked = False
+        if headers.lowered.find(b"-encoding:") >= 0:
+            transfer = headers.members(b"transfer-encoding")
+            self._has_transfer_coding = bool(transfer)
+            self._is_chunked = transfer[-1:] == [b"chunked"] and bool(_CHUNKED.search(headers.lowered))
+            self.codings = headers.members(b"content-encoding") + (transfer[:-1] if self._is_chunked else transfer)
+            # Both ways to frame the body at once may be an attempt at response splitting (6.3).
+            self._keeps_alive &= not (transfer and "content-length" in headers)
+        if headers.lowered.find(b"close") >= 0:
+            self._keeps_alive &= b"close" not in headers.members(b"connection")
+        if self._method == "HEAD" and self._unfinished:
+            # httptools cannot be told that no body follows.
+            self._parser = self._new_parser()
+            self._unfinished.clear()
+        if not self._unfinished:
+            self.is_complete, self.allows_reuse = True, self._keeps_alive
+
+    def _feed_body(self, data: bytes) -> None:
+        count = len(self.parts)
+        self._parser.feed_data(data)
+        if not self._unfinished:
+            self.is_complete, self.allows_reuse = True, self._keeps_alive
+        elif len(self.parts) > count:
+            self._framing_bytes = 0
         else:
-            self._expected = _Part.REST
+            self._framing_bytes += len(data)
+            if self._framing_bytes > MAX_HEAD_BYTES:
+                raise _too_long()
 
-    def _take(self, data: bytes, start: int) -> int:
-        """Takes the data of the body or of a chunk."""
-        part = data[start:] if self._expected is _Part.REST else data[start : start + self._remaining]
-        self.parts.append(part)
-        self._remaining -= len(part)
-        if self._remaining == 0 and self._expected is _Part.BODY:
-            self._complete()
-        elif self._remaining == 0 and self._expected is _Part.CHUNK:
-            self._expected = _Part.CHUNK_END
-        return start + len(part)
 
-    def _chunk_line(self, data: bytes, start: int) -> int:
-        """Takes a line of the chunked coding (7.1). Extensions and trailer fields are ignored."""
-        if (end := data.find(b"\n", start)) < 0:
-            return self._keep(data, start)
-        is_blank = data[start:end] in (b"", b"\r")
-        if self._expected is _Part.TRAILER:
-            if is_blank:
-                self._complete()
-        elif self._expected is _Part.CHUNK_END:
-            if not is_blank:
-                raise _invalid("a chunk is longer than its size")
-            self._expected = _Part.CHUNK_SIZE
-        elif size := _CHUNK_SIZE.fullmatch(data, start, end):
-            self._remaining = int(size[1], 16)
-            self._expected = _Part.CHUNK if self._remaining else _Part.TRAILER
-        else:
-            raise _invalid("the size of a chunk is malformed")
-        return end + 1
+def _too_long() -> NetworkError:
+    return NetworkError(f"the headers of the response exceed {MAX_HEAD_BYTES} bytes")
 
 
 def _invalid(reason: str) -> NetworkError:

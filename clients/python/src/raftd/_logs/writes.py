@@ -127,7 +127,7 @@ def closure(reason: str | None, stopped: bool = False) -> Closure:
 
 
 def message_of(data: Any) -> Message:
-    return data if isinstance(data, Message) else Message(dict(data) if isinstance(data, Mapping) else data)
+    return data if isinstance(data, Message) else Message(dict(data) if isinstance(data, (dict, Mapping)) else data)
 
 
 def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:
