@@ -21,8 +21,8 @@ from replies import LONG, shown
 TURN = [QUESTION, "Checking. ", "Sent."]
 SEQUELS = ["open", "complete", "stopped", "failed", "deleted", "begun again"]
 IN_JAVASCRIPT = """
-    const { Transport } = await import(`${source}/transport.js`);
-    const { QueuedReply } = await import(`${source}/reply-queue.js`);
+    const { Transport } = await import(`${source}/core/transport.js`);
+    const { QueuedReply } = await import(`${source}/replies/queued.js`);
     const transport = new Transport([url], { timeout: 50 });
     const write = transport.write.bind(transport);
     transport.write = (...given) => writes-- > 0 ? write(...given) : Promise.reject(new RangeError("dead"));

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import process from "node:process";
-import { Transport } from "../../../javascript/src/transport.js";
+import { Transport } from "../../../javascript/src/core/transport.js";
 
 const PACKAGE = new URL("../../../javascript/", import.meta.url);
 const read = (path) => readFileSync(new URL(path, PACKAGE), "utf8");
@@ -30,7 +30,8 @@ const FORMS = {
 
 /** Yields `Class.method` with the names of its parameters, except the options. */
 function* declaredMethods() {
-  const text = readdirSync(new URL("types", PACKAGE)).map((file) => read(`types/${file}`)).join("");
+  const files = readdirSync(new URL("types", PACKAGE), { recursive: true }).filter((file) => file.endsWith(".d.ts"));
+  const text = files.map((file) => read(`types/${file}`)).join("");
   for (const [, owner, body] of text.matchAll(/^export class (\w+)(.*?)^}/gms)) {
     for (const [, name, rest] of body.matchAll(/^ {4}([a-z]\w*)(?:<.*?>)?\((?=(.*))/gms)) {
       if (!raftd[owner] || name === "constructor") continue;
