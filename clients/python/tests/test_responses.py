@@ -32,7 +32,7 @@ INTERIM = b"".join(b"HTTP/1.1 %d Wait\r\nLink: a\r\n\r\n" % status for status in
         ("GET", SIZED.replace(b"Empty:", b"Empty: \xe9\r\n Content-Length: 1") + b"ab", b"ab", True),
         ("GET", SIZED.replace(b"Empty:", b"Connection: Close\r\nConnection: x") + b"ab", b"ab", False),
         ("GET", CHUNKED.replace(b"chunked", b", Chunked ") + b"2\r\nab\r\n0\r\n\r\n", b"ab", True),
-        ("GET", CHUNKED + b'02 ;x="y"\r\nab\r\n00 \r\nA: b\r\n c\r\n\r\n', b"ab", True),
+        ("GET", CHUNKED + b'02 ;x="y"\r\nab\r\n00 \r\nA: b\r\n\r\n', b"ab", True),
         ("GET", CHUNKED.replace(b"Empty:", b"Content-Length: 1") + b"2\r\nab\r\n0\r\n\r\n", b"ab", False),
         ("HEAD", SIZED, b"", True),
         ("HEAD", INTERIM + CHUNKED, b"", True),

@@ -22,9 +22,8 @@ class Headers(Mapping[str, str]):
     demand. Taking them all from httptools would cost over 5 % of an append's CPU time."""
 
     def __init__(self, head: bytes):
-        # Folded lines (5.2) are rare, and the search is cheaper than the substitution.
-        self._head = _FOLD.sub(b" ", head) if head.find(b"\n ") >= 0 or head.find(b"\t") >= 0 else head
-        self.lowered = self._head.lower()
+        self._head = head
+        self.lowered = head.lower()
 
     def __contains__(self, name: object) -> bool:
         return self.lowered.find(f"\n{name}:".encode()) >= 0
@@ -71,10 +70,9 @@ class ResponseParser:
             on_message_complete=self._unfinished.pop,
         )
         parser = HttpResponseParser(callbacks)
-        # A client may accept these (2.2, 2.3, 5.2, 6.3, 7.1.1). They endanger only a proxy, which passes messages on.
+        # A client may accept these (2.2, 2.3, 6.3, 7.1.1). They endanger only a proxy, which passes messages on.
         parser.set_dangerous_leniencies(
             lenient_chunked_length=True,
-            lenient_headers=True,
             lenient_keep_alive=True,
             lenient_optional_cr_before_lf=True,
             lenient_spaces_after_chunk_size=True,
@@ -126,25 +124,26 @@ class ResponseParser:
 
     def _feed_head(self, data: bytes) -> bytes:
         """Returns the data after the head."""
-        if start := len(self._head):
-            data, self._head = self._head + data, b""
-        else:
-            data = data.lstrip(b"\r\n")
-            self._unbegun[:] = self._unfinished[:] = (None,)
+        data, self._head = (self._head + data).lstrip(b"\r\n"), b""
+        if not b"HTTP/1.".startswith(data[:7]):
+            raise _invalid("it has no status line")
         if not (blank_line := _BLANK_LINE.search(data, 0, MAX_HEAD_BYTES)):
             if len(data) > MAX_HEAD_BYTES:
                 raise _too_long()
             self._head = data
-            self._parser.feed_data(data[start:])
             return b""
-        end = blank_line.end()
-        self._parser.feed_data(data[start:end])
-        status, version = self._parser.get_status_code(), data[:8]
-        if status == 101 or status < 100 or version[:7] != b"HTTP/1.":
-            raise _invalid("it switches to another protocol")
+        head = data[: (end := blank_line.end())]
+        # httptools rejects folded lines (5.2). They are rare, and the search is cheaper than the substitution.
+        if head.find(b"\n ") >= 0 or head.find(b"\t") >= 0:
+            head = _FOLD.sub(b" ", head)
+        self._unbegun[:] = self._unfinished[:] = (None,)
+        self._parser.feed_data(head)
+        status = self._parser.get_status_code()
+        if status == 101 or status < 100:
+            raise _invalid(f"it has the status {status}")
         if status >= 200:
-            self._keeps_alive = version != b"HTTP/1.0"
-            self._begin_body(Headers(data[:end]))
+            self._keeps_alive = head[:8] != b"HTTP/1.0"
+            self._begin_body(Headers(head))
             self.status = status
         return data[end:]
 
