@@ -1,8 +1,8 @@
 """Usage: scripts/lib/check_javascript.py [--check]
 
-Formats and lints the JavaScript, checks the client's types strictly, and writes its declarations to
-clients/javascript/types. With --check it changes nothing. Exit status 1 if something is wrong or out of date. The first
-run installs Debian's TypeScript, and Deno in .venv.
+Formats and lints the JavaScript, checks the client's types and the direction of its imports, and writes its
+declarations to clients/javascript/types. With --check it changes nothing. Exit status 1 if something is wrong or out of
+date. The first run installs Debian's TypeScript, and Deno in .venv.
 """
 
 import shutil
@@ -10,6 +10,7 @@ import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import javascript_imports
 from testbed.javascript import CLIENT, with_tools
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
@@ -30,6 +31,9 @@ def main() -> int:
 
     is_formatted = passes("deno", "fmt", "--quiet", "--line-width=120", *(["--check"] if is_check else []), *SOURCES)
     is_clean = passes("deno", "lint", "--quiet", *SOURCES)
+    for problem in javascript_imports.problems(CLIENT.parent):
+        print(problem)
+        is_clean = False
     # The page's scripts share one scope, which these two rules cannot see. tsc checks those marked with @ts-check.
     is_clean &= passes("deno", "lint", "--quiet", "--rules-exclude=no-unused-vars,prefer-const", *PAGE)
     is_clean &= passes("/usr/bin/tsc", "--allowJs", "--noEmit", "--skipLibCheck", "--target", "esnext", *PAGE)
