@@ -16,7 +16,7 @@ pytestmark = pytest.mark.debian("nodejs")
 NIGHTLY = pytest.mark.nightly(job="faults")
 EPISODES = ["stall", "failure", "outage", "fatal", "deployment", "backlog", "time_limit", "cancellation"]
 
-WORKER = "_async/worker.py"
+WORKER = "_jobs/worker_async.py"
 Edit = tuple[str, str, str]
 """A file, a regular expression, and its replacement."""
 FAULTS: dict[str, tuple[int, str, Edit, Edit]] = {
@@ -35,7 +35,7 @@ FAULTS: dict[str, tuple[int, str, Edit, Edit]] = {
     "there is no backoff": (
         2,
         "failure",
-        ("_async/queue.py", r"float\(backoff\)", "0"),
+        ("_jobs/api_async.py", r"float\(backoff\)", "0"),
         ("jobs/worker.js", r"backoff, lease_ttl", "backoff: 0, lease_ttl"),
     ),
     "the reply stays open": (
@@ -65,7 +65,7 @@ FAULTS: dict[str, tuple[int, str, Edit, Edit]] = {
     "a queued reply times out": (
         5,
         "backlog",
-        ("_operations/reply_log.py", r" and not \(yield from has_queued_job\(info\)\)", ""),
+        ("_replies/operations.py", r" and not \(yield from has_queued_job\(info\)\)", ""),
         ("replies/log.js", r" && !await this\.hasQueuedJob\(info\)", ""),
     ),
     "a time limit counts nothing": (

@@ -40,7 +40,7 @@ class Retries:
         self._backoff = 0.0
 
     def pause(self, conflict: Exception | None = None) -> Wait:
-        """The wait before a retry. Raises Conflict once retries have taken the client's timeout."""
+        """The wait before a retry, whatever the conflict. Raises Conflict once retries have taken the timeout."""
         now, timeout = self._cluster.clock(), self._cluster.timeout
         self._deadline = min(self._deadline, now + timeout)
         if now > self._deadline:
