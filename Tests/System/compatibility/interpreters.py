@@ -46,7 +46,9 @@ class Interpreter:
                 create = ["micromamba", "create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"]
                 output_of(*create, "--no-pyc", "--prefix", self.home / "python", self.conda_package, seconds=1800)
             install = [sys.executable, "-m", "uv", "pip", "install", "--python", self.executable]
-            output_of(*install, "--only-binary=:all:", "--target", self.packages, *wanted, seconds=1800)
+            # httptools has no wheel for free-threaded Python 3.13, and is then built from source.
+            wheels = [] if self.name == "3.13t" else ["--only-binary=:all:"]
+            output_of(*install, *wheels, "--target", self.packages, *wanted, seconds=1800)
             installed.write_text("\n".join(wanted))
 
 
@@ -54,7 +56,6 @@ NO_EAGER_TASKS = {"eager": "eager tasks need Python 3.12", "uvloop-eager": "eage
 NO_WHEELS_FOR_3_13T = {
     "eventlet": "greenlet has no wheel for free-threaded Python 3.13",
     "gevent": "gevent has no wheel for free-threaded Python",
-    "httptools": "httptools has no wheel for free-threaded Python 3.13",
     "uvloop": "uvloop has no wheel for free-threaded Python 3.13",
     "uvloop-eager": "uvloop has no wheel for free-threaded Python 3.13",
 }
