@@ -25,9 +25,6 @@ int process_adopt_orphans(void);
 /// Sets the name that ps(1) and killall(1) use.
 void process_set_name(const char *name);
 
-/// Starts a program, looked for in PATH, with this environment and no signal blocked. Returns 0, or the errno.
-int process_start(pid_t *child, char *const words[]);
-
 // MARK: TCP sockets
 
 /// Accepts a connection that neither blocks nor outlives an exec.

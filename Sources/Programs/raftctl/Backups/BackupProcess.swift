@@ -1,6 +1,7 @@
 import Backups
 import Console
 import Glibc
+import Reactor
 import Synchronization
 
 /// Runs `raftctl backup` as a child process, so that the shipper neither waits for it nor takes its memory.
@@ -37,10 +38,8 @@ final class BackupProcess: BackupRunner {
     }
 
     private func run(_ options: [String]) {
-        var environment: [String: String] = [:]
-        for name in Arguments.variableNames { environment[name] = getenv(name).map { String(cString: $0) } }
         do {
-            let child = try ChildProcess(["/proc/self/exe", "backup"] + arguments + options, environment: environment)
+            let child = try ChildProcess(["/proc/self/exe", "backup"] + arguments + options)
             let end = child.wait(stallSeconds: Self.timeoutSeconds, totalSeconds: Self.timeoutSeconds) { line in
                 Console.complain("backup: \(String(decoding: line, as: UTF8.self))")
                 return true

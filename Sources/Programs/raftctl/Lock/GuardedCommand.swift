@@ -7,7 +7,8 @@ final class GuardedCommand {
     private let words: [String]
     private let lease: HeldLease
     private let nodes: NodeClients
-    private var process: Subprocess?
+    /// The guard, while it runs.
+    private var process: pid_t?
     private var end: Subprocess.End?
     /// The last signal that was handed on.
     private var relayed: Int32 = 0
@@ -33,11 +34,9 @@ final class GuardedCommand {
         defer { for watcher in watchers { watcher.close() } }
         // It gets what runs below the guard if that is killed.
         try Subprocess.adoptOrphans()
-        process = try Subprocess(on: nodes.loop, "/proc/self/exe", [LockGuard.name] + order.words) {
-            [unowned self] in
-            end = $0
-            nodes.loop.stop()
-        }
+        let childWatcher = try SignalWatcher(on: nodes.loop, signal: SIGCHLD) { [unowned self] in reap() }
+        defer { childWatcher.close() }
+        process = try Subprocess.start("/proc/self/exe", [LockGuard.name] + order.words, resetsSignals: true)
         while true {
             if let end { return try status(of: end) }
             nodes.pause(milliseconds: lease.pauseMilliseconds)
@@ -45,15 +44,28 @@ final class GuardedCommand {
         }
     }
 
+    private func reap() {
+        guard let ended = process.flatMap(Subprocess.reap) else { return }
+        process = nil
+        end = ended
+        nodes.loop.stop()
+    }
+
+    /// Sends the guard a signal with a number, which it reads with sigtimedwait(2).
+    private func send(_ signal: Int32, carrying number: Int) {
+        guard let process else { return }
+        sigqueue(process, signal, sigval(sival_ptr: UnsafeMutableRawPointer(bitPattern: number)))
+    }
+
     private func relay(_ signal: Int32) {
         relayed = signal
-        process?.send(LockGuard.relay, carrying: Int(signal))
+        send(LockGuard.relay, carrying: Int(signal))
     }
 
     private func keepLease() {
         guard lease.isHeld else { return }
         lease.renew()
-        process?.send(LockGuard.renewal, carrying: Int(lease.end))
+        send(LockGuard.renewal, carrying: Int(lease.end))
     }
 
     private func status(of end: Subprocess.End) throws(ToolFailure) -> Int32 {

@@ -91,7 +91,7 @@ struct LockGuard {
         let command: pid_t
         do throws(ReactorError) {
             try Subprocess.adoptOrphans()
-            command = try Subprocess.start(order.command)
+            command = try Subprocess.start(order.command[0], order.command)
         } catch {
             Console.complain("\(error)")
             exit(127)

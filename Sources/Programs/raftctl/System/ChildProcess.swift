@@ -1,11 +1,8 @@
 import Glibc
+import Reactor
 
 /// A child process whose output is read through pipes, and whose progress is watched. Dropping it ends the process.
 final class ChildProcess {
-    struct StartFailure: Error {
-        let code: Int32
-    }
-
     enum End: Equatable {
         case exited(Int32)
         case killed(signal: Int32)
@@ -27,30 +24,21 @@ final class ChildProcess {
     /// Of standard error.
     private var incompleteLine: [UInt8] = []
 
-    init(_ arguments: [String], environment: [String: String]) throws(StartFailure) {
-        var files = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&files)
-        defer { posix_spawn_file_actions_destroy(&files) }
-        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+    /// - Parameter environment: nil for that of this process.
+    init(_ arguments: [String], environment: [String: String]? = nil) throws(ReactorError) {
         var writeEnds: [Int32] = []
         defer { for end in writeEnds { close(end) } }
-        for target in [STDOUT_FILENO, STDERR_FILENO] {
+        for _ in [STDOUT_FILENO, STDERR_FILENO] {
             var ends: [Int32] = [0, 0]
-            guard pipe(&ends) == 0 else { throw StartFailure(code: errno) }
+            guard pipe(&ends) == 0 else { throw ReactorError(code: errno, operation: "create a pipe") }
             for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }  // discarded: it cannot fail for an open descriptor
             pipes.append(pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0))
             writeEnds.append(ends[1])
-            posix_spawn_file_actions_adddup2(&files, ends[1], target)
         }
-        let argv: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-        let variables: [UnsafeMutablePointer<CChar>?] = environment.map { strdup("\($0)=\($1)") } + [nil]
-        defer { for text in argv + variables { free(text) } }
         // The exit status would be lost if our parent had left this signal ignored.
         signal(SIGCHLD, SIG_DFL)
-        var child: pid_t = 0
-        let code: Int32 = posix_spawnp(&child, arguments[0], &files, nil, argv, variables)
-        guard code == 0 else { throw StartFailure(code: code) }
-        pid = child
+        pid = try Subprocess.start(
+            arguments[0], arguments, environment: environment, outputs: (writeEnds[0], writeEnds[1]))
     }
 
     deinit {
@@ -109,10 +97,12 @@ final class ChildProcess {
     }
 
     private func reap() -> End? {
-        var status: Int32 = 0
-        guard let pid, waitpid(pid, &status, WNOHANG) == pid else { return nil }
-        self.pid = nil
-        return status & 0x7F == 0 ? .exited(status >> 8) : .killed(signal: status & 0x7F)
+        guard let end = pid.flatMap(Subprocess.reap) else { return nil }
+        pid = nil
+        return switch end {
+        case .exited(let status): .exited(status)
+        case .killed(let signal): .killed(signal: signal)
+        }
     }
 
     /// - Returns: the new lines of standard error.

@@ -2,6 +2,7 @@ import Backups
 import Bytes
 import Console
 import Glibc
+import Reactor
 
 /// One running `rclone` command.
 final class Rclone {
