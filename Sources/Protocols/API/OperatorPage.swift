@@ -9,8 +9,7 @@ public struct OperatorPage: Sendable {
     /// - Parameter sha256: computes a digest.
     public init(sha256: ([UInt8]) -> [UInt8]) {
         // Safe: the bytes are a constant of the program.
-        let source = unsafe Array(UnsafeBufferPointer(start: page_bytes(), count: page_count()))
-        let html = OperatorPage.minified(source)
+        let html = unsafe Array(UnsafeBufferPointer(start: page_bytes(), count: page_count()))
         response = HTTPResponse(
             .ok, contentType: "text/html; charset=utf-8",
             headers: [
@@ -18,25 +17,6 @@ public struct OperatorPage: Sendable {
                 HTTPHeader("X-Content-Type-Options", "nosniff"), HTTPHeader("Referrer-Policy", "no-referrer"),
             ],
             body: html)
-    }
-
-    /// Removes indentation and the comments that start a line, which are a sixth of the page. No string may span lines.
-    static func minified(_ source: [UInt8]) -> [UInt8] {
-        let newline = UInt8(ascii: "\n")
-        let commentEnd = BytePattern(Array("*/".utf8))
-        var html: [UInt8] = []
-        var rest = source[...]
-        while let start = rest.firstIndex(where: { $0 > UInt8(ascii: " ") }) {
-            rest = rest[start...]
-            if rest.starts(with: "/*".utf8), let length = commentEnd.end(in: rest) {
-                rest = rest.dropFirst(length)
-            } else {
-                let line = rest.prefix { $0 != newline }
-                if !line.starts(with: "//".utf8) { html += line + [newline] }
-                rest = rest.dropFirst(line.count)
-            }
-        }
-        return html
     }
 
     /// Lets a page use its own styles and scripts, by their hashes, and nothing else (Content Security Policy Level 3, section 6.7.3).

@@ -24,17 +24,6 @@ import Testing
         #expect(Self.policy("<script>a\r\nb</script>") == Self.policy("<script>a\nb</script>"))
     }
 
-    @Test(arguments: [
-        ("a\n  // note\n\n  b\n", "a\nb\n"),
-        ("/** one\n    two */\na\n/* three */\nb", "a\nb\n"),
-        ("  /** @type {T} */ (a).b\n", "(a).b\n"),
-        ("a('http://b/*')\n/c*/.test(d)\n", "a('http://b/*')\n/c*/.test(d)\n"),
-        ("// /*\r\na\r\n/* b */\r\n", "a\r\n"),
-    ])
-    func onlyCommentsThatStartALineAreRemoved(source: String, expected: String) {
-        #expect(OperatorPage.minified(Array(source.utf8)) == Array(expected.utf8))
-    }
-
     @Test func thePageCarriesIt() throws {
         let response = OperatorPage { $0 }.response
         let policy = try #require(response.headers.first { $0.name == "Content-Security-Policy" }).value
