@@ -17,6 +17,8 @@ let optimized: [SwiftSetting] =
 let pure: [SwiftSetting] = optimized + [.strictMemorySafety()]
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
 let package = Package(
@@ -27,13 +29,18 @@ let package = Package(
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     ],
     targets: [
         // MARK: Core: consensus, the replicated state and their policies
 
-        .target(name: "CCRC32C", path: "Sources/Core/CCRC32C"),
-        .target(name: "Bytes", dependencies: ["CCRC32C"], path: "Sources/Core/Bytes", swiftSettings: pure),
+        .systemLibrary(
+            name: "CISAL", path: "Sources/Core/CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
+        // Without `pkgConfig`: SwiftPM would warn about the -D flag in libutf8proc.pc.
+        .systemLibrary(name: "CUTF8Proc", path: "Sources/Core/CUTF8Proc"),
+        .target(
+            name: "Bytes", dependencies: ["CISAL", "CUTF8Proc", deque], path: "Sources/Core/Bytes", swiftSettings: pure),
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
         .target(name: "Etcd", dependencies: ["Bytes"], path: "Sources/Core/Etcd", swiftSettings: pure),
         .target(
@@ -61,7 +68,7 @@ let package = Package(
             name: "Replica",
             dependencies: [
                 "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
-                "Members",
+                "Members", heap,
             ], path: "Sources/Core/Replica",
             swiftSettings: pure),
 
@@ -163,8 +170,8 @@ let package = Package(
         .target(
             name: "Fuzzing",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "Replica", "HTTP", "API", "MCP", "TLS", "HTTP2", "EtcdImport",
-                "Simulation",
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Replica", "HTTP", "API", "MCP", "TLS",
+                "HTTP2", "EtcdImport", "Simulation",
             ], path: "Tests/Fuzz/Targets", swiftSettings: optimized),
         .executableTarget(
             name: "raftfuzz", dependencies: ["Console", "Fuzzing"], path: "Tests/Fuzz/Program", swiftSettings: optimized
@@ -210,13 +217,15 @@ let package = Package(
             path: "Tests/Unit/SimulationTests", swiftSettings: features),
         .testTarget(
             name: "MCPTests",
-            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API", "MCP", "Requests"],
+            dependencies: [
+                "Bytes", "Raft", "StateMachine", "ReplicaTypes", "Replica", "HTTP", "API", "MCP", "Requests",
+            ],
             path: "Tests/Unit/MCPTests", swiftSettings: features),
         .testTarget(
             name: "EtcdTests",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "EtcdAPI",
-                "HTTP2", "Tiers",
+                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica", "HTTP", "API",
+                "EtcdAPI", "HTTP2", "Tiers",
             ], path: "Tests/Unit/EtcdTests", swiftSettings: features),
         .testTarget(
             name: "HTTPTests", dependencies: ["Bytes", "HTTP", "Tiers"], path: "Tests/Unit/HTTPTests",

@@ -77,14 +77,15 @@
         }
     }
 
-    /// Appends the least significant hexadecimal digits of a number, at most 16.
+    /// Appends the least significant hexadecimal digits of a number. `String(_:radix:)` takes 700 more instructions,
+    /// and each offset of a streamed batch has three numbers.
     @inlinable @inline(__always)
     public mutating func appendHex(_ number: UInt64, digitCount: Int = 16) {
-        let all = (Hex.digits(of: number >> 32), Hex.digits(of: number & 0xFFFF_FFFF))
-        invariant(digitCount <= 16, "a number has at most 16 hexadecimal digits")
-        let target = unsafe take(digitCount)
-        unsafe withUnsafePointer(to: all) { digits in
-            unsafe target.copyMemory(from: UnsafeRawPointer(digits) + (16 &- digitCount), byteCount: digitCount)
+        let digits = unsafe take(digitCount).assumingMemoryBound(to: UInt8.self)
+        var rest = number
+        for index in (0..<digitCount).reversed() {
+            unsafe digits[index] = ("0123456789abcdef" as StaticString).utf8Start[Int(rest & 0xF)]
+            rest >>= 4
         }
     }
 }

@@ -126,7 +126,7 @@ public struct JSONWriter: Sendable {
     /// Writes a Unix time as ``UTCTime/text(milliseconds:)`` does.
     public mutating func value(unixMilliseconds: UInt64) {
         beforeValue()
-        UTCTime.append(milliseconds: unixMilliseconds, isQuoted: true, to: &bytes)
+        UTCTime.appendQuoted(milliseconds: unixMilliseconds, to: &bytes)
     }
 
     /// Writes a whole number.
@@ -245,10 +245,10 @@ extension [UInt8] {
         case 0x0C: append(UInt8(ascii: "f"))
         case 0x0D: append(UInt8(ascii: "r"))
         default:
-            append(UInt8(ascii: "u"))
-            append(UInt8(ascii: "0"))
-            append(UInt8(ascii: "0"))
-            Hex.append(byte, to: &self)
+            append(atMost: 5) { output in
+                output.append("u")
+                output.appendHex(UInt64(byte), digitCount: 4)
+            }
         }
     }
 }

@@ -1,33 +1,35 @@
+import FoundationEssentials
+
 /// Points in time as text, in UTC and the Gregorian calendar.
 public enum UTCTime {
     private static let secondsADay: UInt64 = 86_400
+    private static let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
     /// RFC 3339 with milliseconds, such as `2026-01-02T03:04:05.678Z`; years beyond 9999 have more digits.
     /// - Parameter milliseconds: since 1970, without leap seconds.
     public static func text(milliseconds: UInt64) -> String {
-        var text: [UInt8] = []
-        append(milliseconds: milliseconds, to: &text)
-        return String(decoding: text, as: UTF8.self)
+        // The style truncates, and the nearest `Double` may be below the exact time.
+        style.format(Date(timeIntervalSince1970: (Double(milliseconds) + 0.5) / 1000))
     }
 
-    /// Appends ``text(milliseconds:)``. Writing each field instead of three words adds 3 % to a read of 50 entries.
-    static func append(milliseconds: UInt64, isQuoted: Bool = false, to text: inout [UInt8]) {
-        let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
-        if year > 9999 { text += ((isQuoted ? "\"" : "") + String(year / 10_000)).utf8 }
-        /// Two digits and the character after them.
-        @inline(__always) func field(_ number: UInt64, _ next: Unicode.Scalar = "\0") -> UInt64 {
-            0x3030 | number / 10 | (number % 10) << 8 | UInt64(next.value) << 16
-        }
-        let (seconds, fraction) = (milliseconds / 1000 % secondsADay, milliseconds % 1000)
-        let date: UInt64 = field(year / 100 % 100) | field(year % 100, "-") << 16 | field(month, "-") << 40
-        let time: UInt64 = field(day, "T") | field(seconds / 3600, ":") << 24 | field(seconds / 60 % 60) << 48
-        let rest: UInt64 = field(seconds % 60, ".") | (0x30 | fraction / 100) << 24 | field(fraction % 100, "Z") << 32
-        text.append(atMost: 26) { output in
-            if isQuoted, year <= 9999 { output.append("\"") }
-            output.append(word: date)
-            output.append(word: time)
-            output.append(word: UInt64(UInt8(ascii: ":")) | rest << 8)
-            if isQuoted { output.append("\"") }
+    /// Appends ``text(milliseconds:)`` as a JSON string. Foundation's formatter would add 50 % to a read of 50 entries.
+    static func appendQuoted(milliseconds: UInt64, to json: inout [UInt8]) {
+        let seconds = milliseconds / 1000
+        let (year, month, day) = date(daysSince1970: seconds / secondsADay)
+        guard year <= 9999 else { return json += "\"\(text(milliseconds: milliseconds))\"".utf8 }
+        json.append(atMost: 26) { output in
+            @inline(__always) func field(_ separator: StaticString, _ number: UInt64, digitCount: Int = 2) {
+                output.append(separator)
+                output.appendDecimal(number, digitCount: digitCount)
+            }
+            field("\"", year, digitCount: 4)
+            field("-", month)
+            field("-", day)
+            field("T", seconds / 3600 % 24)
+            field(":", seconds / 60 % 60)
+            field(":", seconds % 60)
+            field(".", milliseconds % 1000, digitCount: 3)
+            output.append("Z\"")
         }
     }
 
@@ -43,7 +45,7 @@ public enum UTCTime {
     }
 
     /// Parses RFC 3339, or a date alone, or a time without seconds. A time without a zone is in UTC. An offset may
-    /// lack its colon.
+    /// lack its colon. Foundation's parser reads only one of these forms, and accepts February 30 and trailing text.
     /// - Returns: milliseconds since 1970; `nil` for other text and earlier times.
     public static func milliseconds(_ text: String) -> UInt64? {
         var rest: ArraySlice<UInt8> = ArraySlice(text.utf8)

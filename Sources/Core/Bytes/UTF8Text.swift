@@ -3,8 +3,6 @@ public enum UTF8Text {
     /// True if the bytes are well-formed UTF-8.
     /// - Complexity: O(n)
     public static func isValid(_ bytes: Span<UInt8>) -> Bool {
-        // For a name or a token, the call below takes longer than a scan for bytes above ASCII.
-        if bytes.count <= 64, bytes.firstIndex(from: 0, marking: { $0 }) == bytes.count { return true }
         do {
             _ = try UTF8Span(validating: bytes)
             return true

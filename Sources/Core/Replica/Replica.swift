@@ -37,7 +37,7 @@ public final class Replica {
     public internal(set) var statistics = ReplicaStatistics()
 
     /// The requests of clients and operators that wait for the end of ``Members/Standing/checking``.
-    var heldRequests = FIFO<Input>()
+    var heldRequests = Deque<Input>()
     var writes = PendingWrites()
     var forwards: Forwards
     var proposals = Proposals()

@@ -141,7 +141,7 @@ private struct Replay {
     /// True unless the log is complete and has only housekeeping entries.
     private(set) var hasData: Bool
     /// The entries that were read and are not known to be committed.
-    private var tail = FIFO<LogEntry>()
+    private var tail = Deque<LogEntry>()
 
     init(_ snapshot: FoundSnapshot.Newest?) {
         hasData = snapshot != nil
@@ -161,7 +161,7 @@ private struct Replay {
 
     mutating func finish(commitIndex: LogIndex) {
         apply(through: commitIndex)
-        for entry in tail.removeAll() { engineLog.append(entry) }
+        for entry in exchange(&tail, with: []) { engineLog.append(entry) }
     }
 
     private mutating func apply(through commitIndex: LogIndex) {

@@ -74,10 +74,8 @@ public struct ImportedStore {
             if size > settings.maximumPairSize { obstacles.append(.largeValue(key: key, size: size)) }
             if entry.lease != 0 { keyCounts[entry.lease, default: 0] += 1 }
         }
-        let changes: [KeyReplay.Change] = replay.changes.removeAll()
-        replay.changes.prepend(changes)
         var named: Set<[UInt8]> = []
-        for change in changes.reversed() where change.key.count > ImportedState.maximumKeyCount {
+        for change in replay.changes.reversed() where change.key.count > ImportedState.maximumKeyCount {
             guard replay.entries[change.key] == nil, named.insert(change.key).inserted else { continue }
             obstacles.append(.longKey(change.key, revision: change.revision))
         }

@@ -15,7 +15,7 @@ struct KeyReplay {
     }
 
     var entries: [[UInt8]: ImportedEntry] = [:]
-    var changes: FIFO<Change> = FIFO()
+    var changes: Deque<Change> = Deque()
     /// The store's revision. A compaction may have removed its records.
     private(set) var revision: Int64
     /// `changes` has all changes from this revision on. The compacted revision itself may have lost its deletes.

@@ -112,9 +112,8 @@ public struct ExportReader {
         while text.starts(with: [0xEF, 0xBB, 0xBF]) { text.removeFirst(3) }
         // 0x1A ends the files that Windows' `copy` joins.
         guard text.contains(where: { $0 != 0x20 && $0 != 0x09 && $0 != 0x1A }) else { return }
-        guard UTF8Text.isValid(text) else { throw ExportFailure("it is not valid UTF-8: save the file as UTF-8") }
-        // discarded: the parser explains the error
-        guard let fields = try? Fields(text) else { throw Self.syntaxError(in: text) }
+        // discarded: `syntaxError` explains it
+        guard UTF8Text.isValid(text), let fields = try? Fields(text) else { throw Self.syntaxError(in: text) }
         switch String(decoding: try fields.text(.type) ?? [], as: UTF8.self) {
         case "entry": try takeEntry(fields)
         case "session": try takeSession(fields)
@@ -280,6 +279,14 @@ public struct ExportReader {
     }
 
     private static func syntaxError(in text: ArraySlice<UInt8>) -> ExportFailure {
+        let others: [(start: [UInt8], advice: String)] = [
+            ([0x1F, 0x8B], "compressed: pipe it through gzip -dc"),
+            ([0x28, 0xB5, 0x2F, 0xFD], "compressed: pipe it through zstd -dc"),
+            (Array("RAFTDSNP".utf8), "a backup: convert it with raftctl export --from"),
+        ]
+        if let other = others.first(where: { text.starts(with: $0.start) }) {
+            return ExportFailure("the input is \(other.advice)")
+        }
         var reason = "it is not an object"
         do {
             _ = try SavedText.json(Array(text), maxValues: 1_000_000)  // discarded: only the error matters

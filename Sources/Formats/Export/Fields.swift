@@ -42,19 +42,37 @@ struct Fields {
     private var members: [(field: Field, text: ArraySlice<UInt8>)] = []
     private var unknownName: ArraySlice<UInt8>?
 
+    /// Accepts what Python and JavaScript write, and the cluster stores only as text: lone surrogates, duplicate names,
+    /// `NaN` and `Infinity`.
     init(_ text: ArraySlice<UInt8>, list: Field? = nil) throws {
-        self = try JSONScanner.scan(text) { try Fields(&$0, list: list) }
+        var tokens = JSONTokenizer(Array(text))
+        tokens.skipWhiteSpace()
+        try self.init(&tokens, list: list)
+        try tokens.skipEnd()
     }
 
-    private init(_ scanner: inout JSONScanner, list: Field?) throws {
+    private init(_ tokens: inout JSONTokenizer, list: Field?) throws {
+        guard try tokens.skipOpening("{", "}") else { return }
         members.reserveCapacity(8)
-        try scanner.object { name, scanner in
-            let field = Field(name)
-            if list != nil, field == list { return try scanner.array { items.append(try Fields(&$0, list: nil)) } }
-            let text = try scanner.value()
-            guard !text.isNull || field == .data else { return }
-            if let field { members.append((field, text)) } else { unknownName = name }
+        repeat { try readMember(&tokens, list: list) } while try tokens.skipSeparator(or: "}")
+    }
+
+    private mutating func readMember(_ tokens: inout JSONTokenizer, list: Field?) throws {
+        let opening = tokens.position
+        try tokens.skipString()
+        let name = tokens.bytes[opening + 1..<tokens.position - 1]
+        let field = Field(name)
+        try tokens.skipColon()
+        if list != nil, field == list {
+            guard try tokens.skipOpening("[", "]") else { return }
+            repeat { items.append(try Fields(&tokens, list: nil)) } while try tokens.skipSeparator(or: "]")
+            return
         }
+        let start = tokens.position
+        try tokens.skipValue(maxDepth: 1000, allowsNaN: true)
+        let text = tokens.bytes[start..<tokens.position]
+        guard !text.isNull || field == .data else { return }
+        if let field { members.append((field, text)) } else { unknownName = name }
     }
 
     subscript(field: Field) -> ArraySlice<UInt8>? { members.last { $0.field == field }?.text }
@@ -74,7 +92,7 @@ struct Fields {
     func text(_ field: Field) throws -> [UInt8]? {
         try read(field, "a string without lone surrogates") { text in
             guard text.first == UInt8(ascii: "\"") else { return nil }
-            let isPlain = text.indexOfControl(from: text.startIndex + 1, orQuoting: true) == text.endIndex - 1
+            let isPlain = text.span.endOfPlainJSON(from: 1) == text.count - 1
             return isPlain ? Array(text.dropFirst().dropLast()) : text.parsed?.string.map { Array($0.utf8) }
         }
     }

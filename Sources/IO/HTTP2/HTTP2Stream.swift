@@ -37,7 +37,7 @@ public final class HTTP2Stream {
     var body: [UInt8] = []
     var sent = 0
     /// The pieces of the body that follow `body`.
-    var pieces: FIFO<[UInt8]> = FIFO()
+    var pieces: Deque<[UInt8]> = Deque()
     /// True once all of the response was written.
     var isComplete: Bool = false
     /// They follow the body.
@@ -87,7 +87,7 @@ public final class HTTP2Stream {
     func close() {
         head = nil
         body = []
-        if !pieces.isEmpty { pieces = FIFO() }
+        if !pieces.isEmpty { pieces = Deque() }
         pendingBytes = 0
         isClosed = true
     }

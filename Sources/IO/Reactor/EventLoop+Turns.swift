@@ -26,7 +26,7 @@ extension EventLoop {
     /// - Parameter isUrgent: true if it comes before the others.
     public func deferLong(isUrgent: Bool = false, _ work: @escaping () -> Void) {
         if isUrgent {
-            queues.long.prepend([(work, meter.activity)])
+            queues.long.prepend((work, meter.activity))
         } else {
             queues.long.append((work, meter.activity))
         }

@@ -6,14 +6,14 @@ struct TurnQueues {
     typealias Work = (work: () -> Void, activity: String?)
 
     /// For the end of this turn.
-    var deferred: FIFO<() -> Void> = FIFO()
-    var dirtyConnections: FIFO<TCPConnection> = FIFO()
+    var deferred: Deque<() -> Void> = Deque()
+    var dirtyConnections: Deque<TCPConnection> = Deque()
 
     /// Dirty connections that did not fit into the output slice of their turn.
-    var delayedConnections: FIFO<TCPConnection> = FIFO()
+    var delayedConnections: Deque<TCPConnection> = Deque()
     /// See ``EventLoop/deferLong(isUrgent:_:)`` and ``EventLoop/deferFairly(_:)``.
-    var long: FIFO<Work> = FIFO()
-    var fair: FIFO<Work> = FIFO()
+    var long: Deque<Work> = Deque()
+    var fair: Deque<Work> = Deque()
 
     /// True if the turn needs another round of deferred work and writes.
     var needsRound: Bool { !deferred.isEmpty || !dirtyConnections.isEmpty }

@@ -20,7 +20,7 @@ public final class Workers {
     private let loop: EventLoop
     private let threads: DiskWorker
     /// For each lane, closures that submit a job.
-    private var waiting: [FIFO<() -> Void>] = [FIFO(), FIFO(), FIFO()]
+    private var waiting: [Deque<() -> Void>] = [Deque(), Deque(), Deque()]
 
     init(on loop: EventLoop) {
         self.loop = loop

@@ -199,11 +199,8 @@ public struct NodeCertificates: Sendable {
         }
 
         private static func read(_ path: String) throws(StartFailure) -> File {
-            let bytes = try Result { () throws(DiskReadFailure) in
-                try FileReader.contents(of: path, maximumSize: NodeCertificates.maximumFileSize)
-            }.mapError { StartFailure("\(path) cannot be read: \($0.reason)") }.get()
             do {
-                return File(path: path, contents: try SavedText.pem(bytes))
+                return File(path: path, contents: try TextFile.readPEM(path, maximumSize: maximumFileSize))
             } catch {
                 throw StartFailure("\(path) cannot be read: \(error)")
             }

@@ -7,6 +7,11 @@ struct PEMText {
     private(set) var revocationLists: [RevocationList] = []
 
     init(_ bytes: [UInt8]) throws(TLSError) {
+        // OpenSSL would silently skip such a block, which may be a revocation list.
+        let lines = bytes.split(separator: UInt8(ascii: "\n")).filter { $0.first == 0x20 || $0.first == 0x09 }
+        guard !lines.contains(where: { $0.drop { $0 <= 0x20 }.starts(with: "-----BEGIN ".utf8) }) else {
+            throw TLSError("a PEM block is indented: remove the white space before its lines")
+        }
         let buffer = try Buffer(bytes)
         clearErrors()
         while let block = try Block(from: buffer) { try add(block) }

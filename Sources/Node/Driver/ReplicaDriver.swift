@@ -34,7 +34,9 @@ final class ReplicaDriver: ReplicaAccess {
     let survey: ClusterSurvey
     let probe: LeaderProbe
     let log: NodeLog
-    private var waiting = SlotTable<Waiting>()
+    private var waiting = SerialMap<Waiting>()
+    /// The last key in `waiting`. Keys are never reused, so an outdated one finds nothing.
+    private var lastWaitingID: UInt64 = 0
     /// The times from a request to its answer.
     private(set) var requests = RecentDurations()
     /// Unix time in milliseconds.
@@ -155,7 +157,7 @@ final class ReplicaDriver: ReplicaAccess {
     /// Passes an admitted request, or a step of one, to the replica.
     func send(_ body: ClientRequest.Body, for pending: PendingRequest) {
         let now: Instant = now
-        let id = waiting.insert(.client(pending, since: now.nanoseconds))
+        let id = register(.client(pending, since: now.nanoseconds))
         replica.receive(.client(ClientRequest(id: id, body: body)), now: now)
     }
 
@@ -176,23 +178,29 @@ final class ReplicaDriver: ReplicaAccess {
     func submit(_ change: AdminRequest, ageMilliseconds: UInt64, then completion: @escaping (AdminResponse) -> Void)
         -> () -> Void
     {
-        let id = waiting.insert(.administrator(completion))
+        let id = register(.administrator(completion))
         let time = loop.nowNanoseconds
         receive(
             .administer(change, id: id, arrival: Instant(nanoseconds: time - min(time, ageMilliseconds * 1_000_000))))
         return { [weak self] in self?.receive(.adminDisconnected(id: id)) }
     }
 
+    private func register(_ new: consuming Waiting) -> UInt64 {
+        lastWaitingID += 1
+        waiting.set(new, forKey: lastWaitingID)
+        return lastWaitingID
+    }
+
     /// Registers who waits for an answer, until the connection closes.
     private func wait(_ waiting: Waiting, on handle: ResponseHandle) -> UInt64 {
-        let id = self.waiting.insert(waiting)
+        let id = register(waiting)
         // discarded: the request ended with its connection
-        handle.onClose { [weak self] in _ = self?.waiting.remove(id) }
+        handle.onClose { [weak self] in _ = self?.waiting.removeValue(forKey: id) }
         return id
     }
 
     func answer(_ answer: Answer, to id: UInt64) {
-        guard case .client(let pending, let start) = waiting.remove(id) else { return }
+        guard case .client(let pending, let start) = waiting.removeValue(forKey: id) else { return }
         let now = loop.nowNanoseconds
         switch answer {
         // Steps of a transfer are no requests.
@@ -227,14 +235,14 @@ final class ReplicaDriver: ReplicaAccess {
     }
 
     func answer(_ response: PeerResponse, to token: UInt64) {
-        guard case .peer(let handle) = waiting.remove(token) else { return }
+        guard case .peer(let handle) = waiting.removeValue(forKey: token) else { return }
         guard case .chunks(.bytes) = response.body else { return handle.respond(PeerPath.response(response)) }
         // Unlike other large answers to nodes, it is not urgent.
         loop.deferLong { handle.respond(PeerPath.response(response)) }
     }
 
     func answer(_ response: AdminResponse, to id: UInt64) {
-        guard case .administrator(let completion) = waiting.remove(id) else { return }
+        guard case .administrator(let completion) = waiting.removeValue(forKey: id) else { return }
         completion(response)
     }
 

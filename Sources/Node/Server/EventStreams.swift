@@ -66,7 +66,7 @@ final class EventStreams {
     private var streams: [Stream] = []
     private var router = ChangeRouter<Stream>()
     /// Those that wait for their turn.
-    private var due = FIFO<Stream>()
+    private var due = Deque<Stream>()
     private var isPlanned = false
     private var nextListTime: UInt64 = 0
     /// The number of times that a source was asked for events.

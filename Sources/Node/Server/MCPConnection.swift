@@ -45,7 +45,7 @@ final class MCPConnection {
     /// Parse and encode large messages; `nil` does that at once.
     private let workers: Workers?
     /// The messages that wait for a worker, which has the first one. Small ones wait too, to keep the order.
-    private var unparsed: FIFO<(text: [UInt8], sessionLog: [UInt8]?)> = FIFO()
+    private var unparsed: Deque<(text: [UInt8], sessionLog: [UInt8]?)> = Deque()
     private var unanswered: [ObjectIdentifier: UnansweredRequest] = [:]
     /// The feeds of `subscriptions/listen`, in the order of the requests.
     private var feeds: [(id: RPCID, feed: ChangeFeed)] = []

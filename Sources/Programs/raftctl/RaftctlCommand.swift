@@ -68,7 +68,7 @@ extension RaftctlCommand {
         }
         do {
             var command = try parse(words)
-            let repeated: [String] = RepeatedOptions.errors(in: words.map(ByteArgument.text), of: type(of: command))
+            let repeated: [String] = repeatedOptions(in: words.map(ByteArgument.text), of: command)
             guard repeated.isEmpty else { throw ValidationError(repeated.joined(separator: "; ")) }
             try command.run()
         } catch {
@@ -85,6 +85,15 @@ extension RaftctlCommand {
         let value = (command as? PutCommand)?.value?.bytes
         guard strange.isEmpty || strange == [value] else { throw NotText(word: strange[0]) }
         return command
+    }
+
+    private static func repeatedOptions(in words: [String], of command: any ParsableCommand) -> [String] {
+        guard type(of: command).configuration.commandName != "help" else { return [] }
+        var lists: Set<String> = ["--endpoints", "--tag", "--read", "--write", "--names"]
+        if command is ExportCommand || command is ImportCommand { lists.formUnion(["--prefix", "--session"]) }
+        return RepeatedOptions.errors(in: words, lists: lists) {
+            try parseAsRoot(CommandPath.normalized($0, root: self))
+        }
     }
 
     /// Prints an error or the requested help, then ends the process.

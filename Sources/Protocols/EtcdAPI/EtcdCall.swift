@@ -51,7 +51,7 @@ public final class EtcdCall {
     private(set) var channel: (any EtcdChannel)?
     /// True once `channel` is `nil`. Testing that would copy the channel.
     private var isClosed: Bool = false
-    private var waiting: FIFO<ArraySlice<UInt8>> = FIFO()
+    private var waiting: Deque<ArraySlice<UInt8>> = Deque()
     private var isHandling = false
     private var isInLoop = false
     private var hasAllRequests = false
@@ -130,7 +130,7 @@ public final class EtcdCall {
         guard !isClosed else { return }
         isClosed = true
         channel = nil
-        for message in waiting.removeAll() { budget.bytes -= message.count + 64 }
+        for message in exchange(&waiting, with: []) { budget.bytes -= message.count + 64 }
         releasePart()
         releaseRequest()
         incompleteFrame = []

@@ -43,13 +43,7 @@ public struct RaftLog: Sendable {
         if index == base.index { return base.term }
         guard index > base.index, index <= lastIndex else { return nil }
         if let last = runs.last, index >= last.first { return last.term }
-        var low = 0
-        var high = runs.count - 1
-        while low < high {
-            let middle = (low + high + 1) / 2
-            if runs[middle].first <= index { low = middle } else { high = middle - 1 }
-        }
-        return runs[low].term
+        return runs[max(0, runs.partitionPoint { $0.first > index } - 1)].term
     }
 
     public func matches(_ position: LogPosition) -> Bool { term(at: position.index) == position.term }

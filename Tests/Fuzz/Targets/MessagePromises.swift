@@ -2,6 +2,7 @@ import API
 import Bytes
 import MCP
 import Raft
+import Replica
 import ReplicaTypes
 import StateMachine
 

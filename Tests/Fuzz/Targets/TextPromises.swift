@@ -15,7 +15,7 @@ enum TextPromises {
         }
         try checkQuery(bytes)
         try promise(Base64.decode(Base64.encode(bytes)) == bytes, "base 64 is not undone")
-        if let decoded = Base64.decode(bytes) {
+        if let decoded = Base64.decode(bytes[...]) {
             try promise(Array(Base64.encode(decoded).utf8) == bytes, "base 64 that is spelled in two ways")
         }
         try promise(Hex.decode(Hex.encode(bytes)) == bytes, "hexadecimal digits are not undone")

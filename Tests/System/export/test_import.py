@@ -62,7 +62,7 @@ def test_files_that_were_saved_on_windows_or_edited(raftctl):
     records = log("é", "😀\r\n", {"a": 1}) + key("k", "ü")
     text = encoded([HEADER, *records, END]).decode()
     windows = text.replace("\n", "\r\n")
-    files = [windows.encode(encoding) for encoding in ("utf-16", "utf-16-be", "utf-8-sig")]
+    files = [windows.encode("utf-8-sig")]
     files += [2 * files[-1] + b"\x1a", text.replace("\n", " \n\n\t").strip().encode()]
     files += [encoded(dict(sorted(record.items())) for record in records)]
     for number, file in enumerate(files):

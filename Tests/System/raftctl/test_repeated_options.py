@@ -21,6 +21,8 @@ def rejected(output):
         ("list --start-after \u00e9 --start-after e\u0301", ["--start-after"]),
         ("list -ojson -o json -o=json --output=json", []),
         ("list --keys-only a --keys-only", []),
+        ("list --limit 1 --limit 2 --help", []),
+        ("search x --prefix a --prefix b", ["--prefix"]),
         ("lock a --ttl 60 -- true --ttl 1 --ttl 2", []),
     ],
 )
@@ -64,16 +66,21 @@ def test_repo_is_an_alias_of_from(programs, tmp_path):
     assert rejected(output) == ["--from or --repo"], output
 
 
-def aliases(command):
+def options(command):
     for argument in command.get("arguments", []):
-        if argument["kind"] == "option" and not argument["isRepeating"] and len(argument["names"]) > 1:
-            yield " ".join(sorted(name["name"] for name in argument["names"]))
+        if argument["kind"] == "option":
+            yield " ".join(sorted(name["name"] for name in argument["names"])), argument["isRepeating"]
     for subcommand in command.get("subcommands", []):
-        yield from aliases(subcommand)
+        yield from options(subcommand)
 
 
-def test_every_alias_is_known(programs):
+def test_every_alias_and_list_is_known(programs):
     found = set()
     for words in [programs.raftd], [programs.raftd, "recover"], [programs.raftctl]:
-        found.update(aliases(json.loads(output_of(*words, "--experimental-dump-help"))["command"]))
-    assert found == {"data-dir session-db-path", "from repo", "o output"}, "update RepeatedOptions.aliases"
+        found.update(options(json.loads(output_of(*words, "--experimental-dump-help"))["command"]))
+    aliases = {names for names, _ in found if " " in names}
+    assert aliases == {"data-dir session-db-path", "from repo", "o output"}, "update RepeatedOptions.aliases"
+    lists = " ".join(sorted(names for names, is_list in found if is_list))
+    assert lists == (
+        "advertise-client-urls allowed-hosts allowed-origins endpoints names peers prefix read session tag write"
+    ), "update the callers of RepeatedOptions.errors"

@@ -11,10 +11,8 @@ from testbed.support.tokens import operator_token, require_tokens
 
 SAVED = {
     "byte order mark": lambda text: text.encode("utf-8-sig"),
+    "CRLF": lambda text: text.replace("\n", "\r\n").encode(),
     "UTF-16 with CRLF": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
-    "UTF-16 without a mark": lambda text: text.encode("utf-16-be"),
-    "CR": lambda text: text.replace("\n", "\r").encode(),
-    "indented": lambda text: "".join(f"  {line} \n" for line in text.splitlines()).encode(),
 }
 
 
@@ -49,10 +47,32 @@ def test_token_and_transaction_files(programs, member, tmp_path):
     for name, save in SAVED.items():
         text = json.dumps({"then": [{"put": {"key": "k", "value": f"{name} ä"}}]}, indent=2, ensure_ascii=False)
         (tmp_path / "txn").write_bytes(save(text))
-        (tmp_path / "token").write_bytes(save(operator_token(member) + "\n"))
+        (tmp_path / "token").write_text(operator_token(member) + "\r\n", "utf-8-sig")
         output_of(programs.raftctl, "txn", tmp_path / "txn", env=os.environ | variables | {"HOME": str(tmp_path)})
         assert admin.get("k").text == f"{name} ä"
-        assert admin.ask("POST", "/v1/txn", save(text), {"Content-Type": "application/json"}).status == 200
+    assert admin.ask("POST", "/v1/txn", text.encode("utf-8-sig"), {"Content-Type": "application/json"}).status == 200
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "latin-1"])
+def test_pipes_tokens_exports_and_bodies_must_be_utf8(programs, node, tmp_path, encoding):
+    body = '{"then": [{"put": {"key": "k", "value": "ä"}}]}'.encode(encoding)
+    (tmp_path / "input").touch(0o600)
+    (tmp_path / "input").write_bytes(body)
+    for line in "txn <input", "txn <(cat input)", "status --token-file input", "import input":
+        status, output = run("bash", "-c", f'"$0" --endpoints {node.url} {line}', programs.raftctl, cwd=tmp_path)
+        assert status == 1 and "save it as UTF-8" in output, line
+    response = api(node).ask("POST", "/v1/txn", body, {"Content-Type": "application/json"})
+    assert response.status == 400 and "save it as UTF-8" in response.text
+    assert api(node).get("k").status == 404
+
+
+def test_configuration_and_pem_may_come_from_pipes(programs, tmp_path):
+    output_of(programs.raftctl, "cert", "new", tmp_path / "ca")
+    (tmp_path / "config").write_text('{"http-port": 1, "data-dir": "data"}', "utf-8-sig")
+    script = '"$0" --check-config --config <(cat config) && "$1" cert show <(cat ca)'
+    output_of("bash", "-c", script, programs.raftd, programs.raftctl, cwd=tmp_path)
+    status, output = run("bash", "-c", '"$0" cert show <(cat ca; sed "s/^/ /" ca)', programs.raftctl, cwd=tmp_path)
+    assert status == 1 and "is indented" in output
 
 
 def test_the_check_rejects_what_a_start_would(check, tmp_path):

@@ -322,7 +322,7 @@ def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
         (other, ["--peers=db3@a,db2@A"], "twice"),
         (other, ["--peers=db3@a,b"], "is not id@host"),
         (other, [f"--peers=db3@a:{other.node.client_port},db2@b"], "client port"),
-        (other, [f"--ca={tmp_path / 'absent'}"], "cannot open"),
+        (other, [f"--ca={tmp_path / 'absent'}"], "cannot read"),
     ]:
         before = machine.files()
         status, output = machine.raftctl(*changed(setup, *options), function=run)

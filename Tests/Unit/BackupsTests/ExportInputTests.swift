@@ -4,10 +4,9 @@ import Testing
 @testable import Export
 
 @Suite struct ExportInputTests {
-    @Test(arguments: ["UTF-8", "UTF-16LE", "UTF-16BE"]) func linesDoNotDependOnThePieces(encoding: String) throws {
+    @Test func linesDoNotDependOnThePieces() throws {
         let text = "{é\t😀😀}\r\n\r\nb\rlonger than a word\n\n😀"
-        let units = text.utf16.map { encoding == "UTF-16BE" ? $0.byteSwapped : $0 }
-        let bytes = encoding == "UTF-8" ? Array(text.utf8) : units.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        let bytes = Array(text.utf8)
         for size in 1...bytes.count {
             var rest = bytes[...]
             var reader = LineReader {
@@ -20,14 +19,14 @@ import Testing
         }
     }
 
-    @Test func theScannerAgreesWithTheParserOnEveryEdit() {
+    @Test func splittingFieldsAgreesWithTheParserOnEveryEdit() {
         let document = Array(
             #"{"k": [-10.5e+3, 0, true, null, {}, []], "name":"a long \"text\"\n\u0061 \\", "xy":false}"#.utf8)
         for place in document.indices {
             let replacements = [[]] + "\"\\{}[],:0-+.e \t\u{1}".utf8.map { [$0] }
             for text in replacements.map({ document[..<place] + $0 + document[(place + 1)...] }) + [document[..<place]]
             {
-                let isScanned = (try? JSONScanner.scan(text) { try $0.value() }) != nil
+                let isScanned = (try? Fields(text)) != nil
                 #expect(isScanned == (text.parsed != nil), "\(String(decoding: text, as: UTF8.self))")
             }
         }

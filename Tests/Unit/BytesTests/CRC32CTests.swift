@@ -1,4 +1,4 @@
-@testable import Bytes
+import Bytes
 import Testing
 
 @Suite("CRC32C")
@@ -28,10 +28,7 @@ struct CRC32CTests {
         for start in 0..<9 {
             for end in start...bytes.count {
                 let part = bytes[start..<end]
-                var byTables = CRC32C()
-                byTables.updateByTables(part.span)
                 #expect(CRC32C.checksum(part) == Self.bitwise(Array(part)))
-                #expect(byTables.value == Self.bitwise(Array(part)))
             }
         }
     }

@@ -13,6 +13,17 @@ import Testing
         #expect(UTCTime.milliseconds(text).map(UTCTime.text(milliseconds:)) == expected)
     }
 
+    /// Foundation truncates the fraction, and the JSON writer has its own formatter.
+    @Test(arguments: [0, 1_709_251_199_500, 253_402_300_799_500] as [UInt64])
+    func bothFormattersWriteEveryMillisecondExactly(start: UInt64) {
+        for time in start..<start + 1000 {
+            var json = JSONWriter()
+            json.value(unixMilliseconds: time)
+            #expect(json.bytes == Array("\"\(UTCTime.text(milliseconds: time))\"".utf8))
+            #expect(UInt64(String(decoding: json.bytes.suffix(5).prefix(3), as: UTF8.self)) == time % 1000)
+        }
+    }
+
     @Test(arguments: [
         "", "2026-02-29", "2026-00-10", "2026-13-01", "2026-01-00", "1969-12-31", "0000-01-01", "2026-12-24T24:00",
         "2026-12-24T",

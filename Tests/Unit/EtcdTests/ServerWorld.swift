@@ -3,6 +3,7 @@ import Diagnostics
 import Etcd
 import HTTP
 import Raft
+import Replica
 import ReplicaTypes
 import StateMachine
 import Testing

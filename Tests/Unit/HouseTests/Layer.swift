@@ -40,6 +40,11 @@ struct LayeredTarget {
         "Glibc", "Synchronization", "ArgumentParser", "Logging", "FoundationEssentials",
     ]
 
+    /// The libraries that a target without I/O may import for computation.
+    private static let plumbing: [String: [String]] = [
+        "Bytes": ["DequeModule", "FoundationEssentials", "Glibc"], "Replica": ["HeapModule"],
+    ]
+
     static let all = Result {
         try outside.map { LayeredTarget(path: $0.key, layer: $0.value) }
             + Layer.allCases.flatMap { layer in
@@ -59,6 +64,8 @@ struct LayeredTarget {
         // The simulator's command line prints the results.
         let rule = name == "raftsim" ? Layer.programs.rule : layer.rule
         let targets = try Self.all.get().filter { $0.layer == layer || rule.uses.contains($0.layer) }.map(\.name)
-        return rule.also.union(targets).union(rule.performsIO ? Self.systemModules : []).subtracting(rule.except)
+        return rule.also.union(targets + Self.plumbing[name, default: []]).union(
+            rule.performsIO ? Self.systemModules : []
+        ).subtracting(rule.except)
     }
 }

@@ -21,7 +21,7 @@ import Testing
         let manifest = try RepositoryFile(path: "Package.swift").text
         let targets = Set(try LayeredTarget.all.get().map(\.name))
         for (target, sources) in Dictionary(grouping: try Sources.all.get(), by: \.file.target) {
-            let list = try #require(manifest.firstMatch(of: Regex(#"name: "\#(target)",\s*dependencies: \[[^]]*"#)))
+            let list = try #require(manifest.firstMatch(of: Regex(#"name: "\#(target)",\s*dependencies: \[[^\]]*"#)))
             let listed = Set(list.0.split(separator: "\"").map(String.init)).subtracting([target])
             let imported = Set(sources.flatMap(\.code.imports).map(\.value.module))
             #expect(listed.symmetricDifference(imported).intersection(targets) == [], "\(target)")
@@ -37,7 +37,9 @@ import Testing
     }
 
     /// The one target that may import a C library.
-    private static let owners = ["CLibUV": "Reactor", "CLibSSL": "TLS", "CNGHTTP2": "HTTP2"]
+    private static let owners = [
+        "CLibUV": "Reactor", "CLibSSL": "TLS", "CNGHTTP2": "HTTP2", "CISAL": "Bytes", "CUTF8Proc": "Bytes",
+    ]
 
     /// With imports internal by default the compiler keeps a library's types out of `public` declarations, unless the
     /// import itself is opened.

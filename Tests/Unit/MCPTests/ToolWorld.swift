@@ -1,6 +1,7 @@
 import API
 import Bytes
 import Raft
+import Replica
 import ReplicaTypes
 import StateMachine
 import Testing

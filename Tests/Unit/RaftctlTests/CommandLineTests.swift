@@ -39,15 +39,8 @@ import Tiers
                 "2 unexpected arguments: '-o', 'json' (options go before --): see raftctl put --help"
             ),
             ("put k -- -1 2", "Unexpected argument '2': see raftctl put --help"),
-            ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
-            ("--ca c member", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
-            (
-                "token delete z",
-                "Unknown command 'delete'. Did you mean 'raftctl token revoke'? See raftctl token --help"
-            ),
-            ("lease", "Unknown command 'lease'. Did you mean 'raftctl leases'? See raftctl --help"),
-            ("leav n1", "Unknown command 'leav'. See raftctl --help"),
-            ("remove n1", "Unknown command 'remove'. See raftctl --help"),
+            ("--ca c member", "Unknown command 'member'. See raftctl --help"),
+            ("token delete z", "Unknown command 'delete'. See raftctl token --help"),
             ("get -o json", "Missing expected argument '<key>': see raftctl get --help"),
             ("log a --all --limit 1", "--all cannot be combined with --limit: see raftctl log --help"),
             ("session list --limit 0", "--limit must be at least 1: see raftctl session list --help"),

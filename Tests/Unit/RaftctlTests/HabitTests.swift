@@ -4,7 +4,7 @@ import Testing
 
 @testable import raftctl
 
-/// Command lines in the style of other tools, and typos.
+/// Command lines in the style of other tools.
 @Suite struct HabitTests {
     private func words(_ line: String) -> [String] { line.split(separator: " ").map(String.init) }
 
@@ -24,20 +24,6 @@ import Testing
     @Test(arguments: ["get k -o json", "-o json get k", "-ojson get k", "get k -ojson", "-o=json get k"])
     func theOutputOptionHasAShortName(line: String) throws {
         #expect(try #require(try parse(line) as? GetCommand).cluster.output == .json)
-    }
-
-    @Test(arguments: [
-        "leave", "replace", "transfer", "join", "put", "del", "delete", "txn", "purge", "release", "prune", "restore",
-        "import", "bench", "tag", "session delete", "session write", "heap delete", "heap put", "token revoke",
-        "token rotate", "token open",
-    ])
-    func aTypoNeverSuggestsADestructiveCommand(command: String) {
-        for typo in [command + "x", String(command.dropLast()), command.dropLast() + "x"] {
-            let error: CommandPath.UnknownCommand? = #expect(throws: CommandPath.UnknownCommand.self) {
-                try parse(typo)
-            }
-            #expect(error?.suggestion == nil, "\(typo)")
-        }
     }
 
     @Test(arguments: [(49, 1, false), (50, 1, true), (99, 3, false), (100, 3, true)])

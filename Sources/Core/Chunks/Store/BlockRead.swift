@@ -36,7 +36,7 @@ struct BlockReads {
     fileprivate static let releaseMilliseconds: UInt64 = 10
 
     fileprivate var arrived: [BlockRead] = []
-    fileprivate var waiting: FIFO<(read: BlockRead, since: Instant)> = FIFO()
+    fileprivate var waiting: Deque<(read: BlockRead, since: Instant)> = Deque()
     fileprivate var running: Int = 0
     /// The blocks of queries that wait for their turn. Never iterated.
     fileprivate var ready: [ClientRequest.ID: (blocks: LoadedBlocks, attempts: Int)] = [:]

@@ -53,7 +53,7 @@ public struct ChunkLedger: Sendable {
     /// The chunks that have changed since a copy was taken for ``rebased(on:)``; `nil` if there is none.
     private var changed: Set<Chunk.ID>?
     /// The queue for repair, oldest first. Its chunks may have arrived since.
-    var wanted: FIFO<Chunk.ID> = FIFO()
+    var wanted: Deque<Chunk.ID> = Deque()
     /// The space that all files take, and the part of it that is garbage, in bytes of whole blocks.
     private(set) var usedBytes: Int = 0
     private(set) var garbageBytes: Int = 0
@@ -153,7 +153,7 @@ public struct ChunkLedger: Sendable {
                 }
             }
         }
-        ledger.wanted = FIFO()
+        ledger.wanted = Deque()
         for (_, stored) in state.contents.all { ledger.addReferences(to: stored.manifest.chunks, at: 0) }
         ledger.assumeUse(until: state.lastApplied)
         return ledger
@@ -250,7 +250,7 @@ extension ChunkLedger {
             ledger.change(id, size: size) { $0.file = .durable }
         }
         ledger.assumeUse(until: state.lastApplied)
-        for id in ledger.wanted.removeAll() where !ledger.has(id) { ledger.wanted.append(id) }
+        for id in ledger.wanted.takeAll() where !ledger.has(id) { ledger.wanted.append(id) }
         var repairs = names.filter(ChunkFile.isUnfinished).map {
             DiskOperation.remove(path: "\(ChunkFile.directory)/\($0)")
         }

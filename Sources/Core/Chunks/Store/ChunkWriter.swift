@@ -16,7 +16,7 @@ struct ChunkWriter {
 
     /// The chunks that are queued or being written, and the requests that wait for them. Never iterated.
     fileprivate var pending: [Chunk.ID: (bytes: [UInt8], holds: [PendingHold], isRewrite: Bool)] = [:]
-    fileprivate var queue: FIFO<Chunk.ID> = FIFO()
+    fileprivate var queue: Deque<Chunk.ID> = Deque()
     fileprivate(set) var pendingBytes: Int = 0
     fileprivate(set) var job: Job?
     /// Writes and removals take turns.
@@ -143,7 +143,7 @@ extension ChunkStore {
             renamed += 1
         }
         for id in ids.prefix(renamed) { ledger.change(id) { $0.file = .unusable } }
-        for id in ids + writer.queue.removeAll() { endWrite(of: id, view) }
+        for id in ids + writer.queue.takeAll() { endWrite(of: id, view) }
         start(.removing([]), cleanup)
     }
 

@@ -22,7 +22,7 @@ struct Excerpts {
     static let maximumRunning: Int = 16
 
     /// Those that need their next chunk, the started ones first.
-    fileprivate var waiting: FIFO<Excerpt> = FIFO()
+    fileprivate var waiting: Deque<Excerpt> = Deque()
     fileprivate var running: Int = 0
 
     var isIdle: Bool { waiting.isEmpty && running == 0 }
@@ -49,7 +49,7 @@ extension ChunkStore {
         guard case .bytes(let bytes) = chunk else { return end(excerpt, chunk) }
         excerpt.bytes += bytes[excerpt.rest.removeFirst().range.clamped(to: bytes.indices)]
         excerpts.running -= 1
-        excerpts.waiting.prepend([excerpt])
+        excerpts.waiting.prepend(excerpt)
     }
 
     private func advance(_ excerpt: Excerpt, _ view: ClusterView) {

@@ -46,7 +46,7 @@ struct Fetches {
     /// Never iterated.
     fileprivate var running: [Chunk.ID: Fetch] = [:]
     /// The requests to members, in the order of their deadlines.
-    fileprivate var requests: FIFO<(fetch: Fetch, member: Member.Number, deadline: Instant)> = FIFO()
+    fileprivate var requests: Deque<(fetch: Fetch, member: Member.Number, deadline: Instant)> = Deque()
     /// The members whose last response was late or missing. They are tried last.
     fileprivate var slow: Set<Member.Number> = []
     /// The time at which bytes last arrived from each member, which responds in order. Never iterated.

@@ -51,7 +51,7 @@ struct Repair {
 extension ChunkStore {
     func driveRepair(_ view: ClusterView) {
         guard ledger.missingBytes > 0 else {
-            ledger.wanted = FIFO()
+            ledger.wanted = Deque()
             return repair.noteNothingMissing()
         }
         if repair.laggingSince == nil { repair.laggingSince = view.now }

@@ -60,7 +60,7 @@ extension [UInt8]: FieldValue, Scalar {
     public func write(to writer: inout ProtobufWriter) { writer.output.append(bytes: self) }
 
     public init(json: JSONValue) throws(MalformedMessage) {
-        guard let text = json.string, let bytes = Base64.decode(text) ?? Base64.decode(Self.standard(text)) else {
+        guard let text = json.string, let bytes = Base64.decode(text) ?? Base64.decode(Self.standard(text)[...]) else {
             throw MalformedMessage("it is not Base64")
         }
         self = bytes

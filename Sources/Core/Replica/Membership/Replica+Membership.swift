@@ -70,7 +70,7 @@ struct Membership {
     var promotionCheckStart: Instant?
     static let maximumQueue = 64
 
-    var queue = FIFO<MembershipChange>()
+    var queue = Deque<MembershipChange>()
     var current: MembershipChange?
     var healer: Healer = Healer()
     var reminders = Reminders()
@@ -138,7 +138,7 @@ extension Replica {
     /// A node that no longer leads gives its changes back: the next leader is asked, and finds out which are done.
     private func returnChanges(now: Instant) {
         guard membership.current != nil || !membership.queue.isEmpty else { return }
-        var changes = membership.queue.removeAll()
+        var changes = membership.queue.takeAll()
         if let current = membership.current {
             // For a transfer the loss of leadership may be its success.
             if case .transferring = current.step {
@@ -157,7 +157,7 @@ extension Replica {
         with refusal: AdminRefusal = AdminRefusal(code: .notLeader, message: "the request was withdrawn"),
         now: Instant, where isWithdrawn: (MembershipChange) -> Bool
     ) {
-        for change in membership.queue.removeAll() {
+        for change in membership.queue.takeAll() {
             if isWithdrawn(change) {
                 answer(change.source, .refused(refusal), now: now)
             } else {

@@ -21,11 +21,11 @@ struct Proposals {
     var proposed: [Source] = []
     /// One queue for each term in which this node led and which has commands left, ascending by index. A truncation decides nothing about
     /// those of earlier terms: another node may still hold them and have them committed. The entry applied at their index decides.
-    private(set) var appended: [FIFO<Appended>] = []
+    private(set) var appended: [Deque<Appended>] = []
 
     mutating func add(_ new: Appended) {
         // A new term may begin below indexes that were given out in an old one.
-        if appended.last?.first?.term != new.term { appended.append(FIFO()) }
+        if appended.last?.first?.term != new.term { appended.append(Deque()) }
         appended[appended.count - 1].append(new)
     }
 

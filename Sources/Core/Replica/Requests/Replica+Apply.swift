@@ -15,7 +15,7 @@ struct ApplyQueue {
         indirect case done(ApplyJob.Result, since: Instant)
     }
 
-    private var entries: FIFO<LogEntry> = FIFO()
+    private var entries: Deque<LogEntry> = Deque()
     private(set) var byteCount: Int = 0
     /// The index of the last queued entry that changes the access tokens.
     private var lastTokenIndex: LogIndex = 0

@@ -109,7 +109,7 @@ extension Replica {
         forwards.target = leader
         let numbers = forwards.inFlight.keys.sorted().flatMap { forwards.inFlight[$0] ?? [] }
         forwards.inFlight = [:]
-        writes.queue.prepend(numbers.filter(writes.isWaiting))
+        writes.queue.prepend(contentsOf: numbers.filter(writes.isWaiting))
         statistics.retriedWrites += UInt64(numbers.count)
         reads.requeue(reads.asked.flatMap(\.ids))
         reads.asked = []
@@ -237,7 +237,7 @@ extension Replica {
 
     /// Puts writes back into the queue, to be sent with the same request ids: at once to another leader, after a pause to the same.
     private func retry(_ numbers: [PendingWrites.Number], after leader: Identity?, now: Instant) {
-        writes.queue.prepend(numbers.filter(writes.isWaiting))
+        writes.queue.prepend(contentsOf: numbers.filter(writes.isWaiting))
         forwards.pause.begin(
             for: leader?.instance, until: now.advanced(byMilliseconds: settings.retryDelayMilliseconds))
         statistics.retriedWrites += UInt64(numbers.count)

@@ -38,8 +38,8 @@ struct PendingReads {
     /// The queries of this node's clients.
     var waiting: SerialMap<Query> = SerialMap()
     /// The reads for which no round was started yet.
-    var queue = FIFO<ClientRequest.ID>()
-    var deadlines = FIFO<(at: Instant, id: ClientRequest.ID)>()
+    var queue = Deque<ClientRequest.ID>()
+    var deadlines = Deque<(at: Instant, id: ClientRequest.ID)>()
     /// The reads that renew leases, until they join the queue.
     var renewals: [ClientRequest.ID] = []
     /// The owners of these leases, and of those that joined the queue last.
@@ -65,7 +65,7 @@ struct PendingReads {
 
     /// Puts reads back that were asked in vain, those that still wait.
     mutating func requeue(_ ids: [ClientRequest.ID]) {
-        queue.prepend(ids.filter { waiting[$0] != nil })
+        queue.prepend(contentsOf: ids.filter { waiting[$0] != nil })
         mayRenew = true
     }
 
@@ -106,7 +106,7 @@ extension Replica {
         guard !reads.queue.isEmpty || !reads.fromPeers.isEmpty || isWanted else { return }
         if raft.isLeader {
             freshness.asked(isDistant: true, now: now)
-            let ids = reads.queue.removeAll()
+            let ids = reads.queue.takeAll()
             let renewed = reads.mayRenew ? ids.flatMap(renewedLeases) : []
             let ending = renewLeases(renewed + reads.fromPeers.flatMap(\.leases), now: now)
             let sources = ids.map(PendingReads.Source.client) + reads.fromPeers
@@ -149,7 +149,7 @@ extension Replica {
 
     /// Takes reads off the queue, as many as one question to the leader may have.
     private func takeQuestion() -> (ids: [ClientRequest.ID], leases: [UInt64]) {
-        guard reads.mayRenew else { return (reads.queue.removeAll(), []) }
+        guard reads.mayRenew else { return (reads.queue.takeAll(), []) }
         var (ids, leases): ([ClientRequest.ID], [UInt64]) = ([], [])
         while let id = reads.queue.first {
             let renewed = renewedLeases(id)

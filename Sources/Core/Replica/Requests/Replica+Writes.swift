@@ -44,13 +44,13 @@ struct PendingWrites {
 
     var waiting: SerialMap<Write> = SerialMap()
     /// The writes that are neither appended here nor on their way to a leader.
-    var queue = FIFO<Number>()
+    var queue = Deque<Number>()
     /// The writes that wait for their disk format, before they join `queue`.
     var gated: [Number] = []
     /// Large writes that were taken from `queue` and wait to be forwarded.
-    var largeQueue: FIFO<Number> = FIFO()
+    var largeQueue: Deque<Number> = Deque()
     /// In order of arrival, so in order of deadline.
-    var deadlines = FIFO<(at: Instant, number: Number)>()
+    var deadlines = Deque<(at: Instant, number: Number)>()
     /// The size of all operations that wait.
     private(set) var byteCount = 0
     /// The large writes that retries can join, by the scope of their key. Looked up.
@@ -216,7 +216,7 @@ extension Replica {
         let spaceRefusal = spaceRefusal
         var held: [PendingWrites.Number] = []
         flowControl.oldestWaiting = .never
-        if !writes.largeQueue.isEmpty { writes.queue.prepend(writes.largeQueue.removeAll()) }
+        if !writes.largeQueue.isEmpty { writes.queue.prepend(contentsOf: writes.largeQueue.takeAll()) }
         while !writes.queue.isEmpty, allows(.proposing) {
             let number: PendingWrites.Number = writes.queue.removeFirst()
             guard let write = writes.waiting[number] else { continue }
@@ -237,7 +237,7 @@ extension Replica {
             payloads.append(command(for: write).payload(timestamp: wallClock, mayFall: acceptsWrites))
             proposals.proposed.append(.local(number))
         }
-        if writes.queue.isEmpty { writes.queue.prepend(held) } else { yieldProposing(after: held) }
+        if writes.queue.isEmpty { writes.queue.prepend(contentsOf: held) } else { yieldProposing(after: held) }
         raft.step(.propose(payloads), now: now)
     }
 

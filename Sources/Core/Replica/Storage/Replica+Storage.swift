@@ -43,7 +43,7 @@ struct Storage {
     private var preparationFailures = 0
     /// The job that replaces a small file, and those that wait for it. One at a time: a second one could overtake a stalled one.
     var sideJob: (id: DiskJob.ID, work: SideWork)?
-    var sideQueue = FIFO<SideWork>()
+    var sideQueue = Deque<SideWork>()
 
     /// The next segment could not be made. Each attempt fills the space that is left, so the pauses grow, up to eight times the first.
     mutating func preparationFailed(now: Instant, pauseMilliseconds: UInt64) {

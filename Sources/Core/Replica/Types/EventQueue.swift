@@ -1,58 +1,39 @@
 import Bytes
+import HeapModule
 public import Raft
 
-/// The events of the future: a binary heap by time, then by the order in which they were added.
-public struct EventQueue<Event> {
-    /// Events are large and stay where they are; the heap moves this.
-    private struct Entry {
-        let time: Instant
-        let sequence: UInt64
-        let slot: Int
+/// The position of an event in the queue. Events are large, so they stay in their slots while the heap moves these.
+private struct Entry: Comparable {
+    let time: Instant
+    let sequence: UInt64
+    let slot: Int
 
-        func isBefore(_ other: Entry) -> Bool {
-            time.nanoseconds < other.time.nanoseconds
-                || (time.nanoseconds == other.time.nanoseconds && sequence < other.sequence)
-        }
+    static func < (left: Entry, right: Entry) -> Bool {
+        (left.time.nanoseconds, left.sequence) < (right.time.nanoseconds, right.sequence)
     }
+}
 
-    private var heap: [Entry] = []
+/// Future events, ordered by time, and then by the order in which they were added.
+public struct EventQueue<Event> {
+    private var heap = Heap<Entry>()
     private var events: [Event?] = []
     private var freeSlots: [Int] = []
     private var nextSequence: UInt64 = 0
 
     public init() {}
 
-    public var nextTime: Instant? { heap.first?.time }
+    public var nextTime: Instant? { heap.min?.time }
 
     /// - Complexity: O(log n)
     public mutating func add(_ event: Event, at time: Instant) {
-        heap.append(Entry(time: time, sequence: nextSequence, slot: store(event)))
+        heap.insert(Entry(time: time, sequence: nextSequence, slot: store(event)))
         nextSequence += 1
-        var child = heap.count - 1
-        while child > 0 {
-            let parent = (child - 1) / 2
-            guard heap[child].isBefore(heap[parent]) else { break }
-            heap.swapAt(child, parent)
-            child = parent
-        }
     }
 
     /// The earliest event.
     /// - Complexity: O(log n)
     public mutating func removeFirst() -> (time: Instant, event: Event)? {
-        guard let last = heap.popLast() else { return nil }
-        guard let first = heap.first else { return (last.time, take(last.slot)) }
-        heap[0] = last
-        var parent = 0
-        while true {
-            var least = parent
-            let left = 2 * parent + 1
-            if left < heap.count, heap[left].isBefore(heap[least]) { least = left }
-            if left + 1 < heap.count, heap[left + 1].isBefore(heap[least]) { least = left + 1 }
-            guard least != parent else { break }
-            heap.swapAt(parent, least)
-            parent = least
-        }
+        guard let first = heap.popMin() else { return nil }
         return (first.time, take(first.slot))
     }
 

@@ -38,23 +38,14 @@ struct SortedKeys: Sendable {
     }
 
     /// The index of `key`. Unlike ``lowerBound(of:)``, it need not check the prefix, since a match compares all bytes.
-    /// That saves 2 % of a streamed batch.
     /// - Complexity: O(log n).
     func index(of key: [UInt8]) -> Int? {
         guard key.count >= prefix.count else { return nil }
         let head = KeyOrder.head(of: key, from: prefix.count)
-        var low = 0
-        var high = heads.count
-        while low < high {
-            let middle = (low &+ high) >> 1
-            var isBelow = heads[middle] < head
-            if heads[middle] == head {
-                if KeyOrder.areEqual(keys[middle], key) { return middle }
-                isBelow = KeyOrder.precedes(keys[middle], key)
-            }
-            if isBelow { low = middle &+ 1 } else { high = middle }
+        let index = heads.indices.partitionPoint {
+            heads[$0] > head || (heads[$0] == head && !KeyOrder.precedes(keys[$0], key))
         }
-        return nil
+        return index < heads.count && heads[index] == head && KeyOrder.areEqual(keys[index], key) ? index : nil
     }
 
     /// True if `key` is at `index`, which may be `count`. Reads the stored key only if the heads are equal.
@@ -114,14 +105,7 @@ struct SortedKeys: Sendable {
             return KeyOrder.precedes(key, prefix) ? 0 : keys.count
         }
         let head = KeyOrder.head(of: key, from: prefix.count)
-        var low = 0
-        var high = heads.count
-        while low < high {
-            let middle = (low &+ high) / 2
-            let other = heads[middle]
-            if other < head || (other == head && isBelow(keys[middle])) { low = middle &+ 1 } else { high = middle }
-        }
-        return low
+        return heads.indices.partitionPoint { heads[$0] > head || (heads[$0] == head && !isBelow(keys[$0])) }
     }
 }
 

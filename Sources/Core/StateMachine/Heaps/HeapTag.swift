@@ -83,12 +83,6 @@ struct TagSet: Sendable, Equatable {
 
     /// The place where a key is, or would be.
     private func place(of key: [UInt8]) -> Int {
-        var low = 0
-        var high = tags.count
-        while low < high {
-            let middle = (low + high) / 2
-            if KeyOrder.precedes(tags[middle].key, key) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        tags.partitionPoint { !KeyOrder.precedes($0.key, key) }
     }
 }

@@ -158,14 +158,7 @@ extension EventHistory {
 
     /// The place of the first event after `position`.
     private func place(after position: EventPosition) -> (chunk: Int, index: Int) {
-        var low = 0
-        var high = chunks.count
-        while low < high {
-            let middle = (low + high) / 2
-            // The last of a chunk tells whether the place lies behind it.
-            let records = chunks[middle].records
-            if records[records.count - 1].position <= position { low = middle + 1 } else { high = middle }
-        }
+        let low = chunks.partitionPoint { $0.records[$0.records.count - 1].position > position }
         guard low < chunks.count else { return (low, 0) }
         return (low, chunks[low].count(notAfter: position, from: low == 0 ? evicted : 0))
     }
@@ -241,13 +234,7 @@ extension EventHistory {
         /// The number of events up to `position`.
         /// - Parameter start: all events before it are known to be among them.
         func count(notAfter position: EventPosition, from start: Int) -> Int {
-            var low = start
-            var high = records.count
-            while low < high {
-                let middle = (low + high) / 2
-                if records[middle].position <= position { low = middle + 1 } else { high = middle }
-            }
-            return low
+            (start..<records.count).partitionPoint { records[$0].position > position }
         }
     }
 }

@@ -65,13 +65,7 @@ public struct MCPSession: Sendable, Equatable {
     }
 
     private func lowerBound(of uri: [UInt8]) -> Int {
-        var low = 0
-        var high = subscriptions.count
-        while low < high {
-            let middle = (low + high) / 2
-            if KeyOrder.precedes(subscriptions[middle], uri) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        subscriptions.partitionPoint { !KeyOrder.precedes($0, uri) }
     }
 }
 

@@ -92,13 +92,7 @@ struct RetrySession: Sendable, Equatable {
 
     /// The place of the least sequence that is not below `sequence`.
     private func lowerBound(of sequence: UInt64) -> Int {
-        var low = first
-        var high = answers.count
-        while low < high {
-            let middle = (low + high) / 2
-            if answers[middle].sequence < sequence { low = middle + 1 } else { high = middle }
-        }
-        return low
+        (first..<answers.count).partitionPoint { answers[$0].sequence >= sequence }
     }
 
     /// Equal in what is remembered, wherever the dropped outcomes lie.

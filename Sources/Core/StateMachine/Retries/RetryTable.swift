@@ -113,18 +113,7 @@ public struct RetryTable: Sendable, Equatable {
 
     /// The place of the least session that does not sort before that of `request`.
     private func lowerBound(of request: RequestID) -> Int {
-        var low = 0
-        var high = sessions.count
-        while low < high {
-            let middle = (low + high) / 2
-            let session = sessions[middle]
-            if (session.instance, session.boot) < (request.instance, request.boot) {
-                low = middle + 1
-            } else {
-                high = middle
-            }
-        }
-        return low
+        sessions.partitionPoint { ($0.instance, $0.boot) >= (request.instance, request.boot) }
     }
 
     /// Equal in what is remembered; when it was last looked through is of no account.

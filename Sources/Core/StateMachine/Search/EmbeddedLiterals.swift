@@ -1,3 +1,5 @@
+import Bytes
+
 /// The string literals of JSON or Python data within a text, such as the result of a tool.
 ///
 /// A literal is a quoted name or value between braces or brackets, or a quoted string at the start of the text. Other
@@ -25,7 +27,7 @@ enum EmbeddedLiterals {
             if mayOpen, byte == quote || byte == apostrophe {
                 let (end, isValid): (Int, Bool) = endOfLiteral(in: text[index...], closedBy: byte)
                 let literal: ArraySlice<UInt8> = text[index..<end]
-                bytes += isValid ? decoded(in: JSONTexts.unescaped(literal)[...], levels: levels - 1) : literal
+                bytes += isValid ? decoded(in: JSONTokenizer.unescaped(literal.span)[...], levels: levels - 1) : literal
                 index = end
                 mayOpen = false
             } else if byte > 0x20 {

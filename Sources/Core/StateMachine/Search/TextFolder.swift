@@ -2,10 +2,11 @@ import Bytes
 
 /// Maps UTF-8 to a form in which the spellings that a search treats as equal have the same bytes.
 struct TextFolder {
-    private static let replacements: [Unicode.Scalar: [Unicode.Scalar]] = {
-        let words = Array(decompositions.unicodeScalars).split { $0 <= " " }
-        return Dictionary(words.map { ($0[$0.startIndex], Array($0.dropFirst())) }) { $1 }
-    }()
+    /// Letters and apostrophes that Unicode does not decompose to what people type.
+    private static let simplified: [Unicode.Scalar: String] = [
+        "Ø": "o", "ø": "o", "Ł": "l", "ł": "l", "Đ": "d", "đ": "d", "Ħ": "h", "ħ": "h", "Æ": "ae", "æ": "ae", "Œ": "oe",
+        "œ": "oe", "\u{2018}": "'", "\u{2019}": "'", "\u{2BC}": "'", "\u{B4}": "'",
+    ]
 
     let mode: SearchMode
     /// The result of the last call of ``fold(_:upTo:)``.
@@ -53,12 +54,10 @@ struct TextFolder {
 
     private static func isEmphasis(_ byte: UInt8) -> Bool { byte == UInt8(ascii: "*") || byte == UInt8(ascii: "`") }
 
-    /// Hangul follows section 3.12 of the Unicode Standard.
+    /// NFKD without the spaces that it puts before accents and within ligatures.
     private static func decomposed(_ scalar: Unicode.Scalar) -> [Unicode.Scalar] {
-        let syllable: UInt32 = scalar.value &- 0xAC00
-        guard syllable < 11172 else { return replacements[scalar]?.flatMap(decomposed) ?? [scalar] }
-        let jamo: [UInt32] = [0x1100 + syllable / 588, 0x1161 + syllable % 588 / 28, 0x11A7 + syllable % 28]
-        return jamo.filter { $0 != 0x11A7 }.compactMap { Unicode.Scalar($0) }
+        let parts = simplified[scalar] == nil ? scalar.compatibilityDecomposition.filter { $0 != " " } : []
+        return (parts.isEmpty ? [scalar] : parts).flatMap { Array((simplified[$0] ?? String($0)).unicodeScalars) }
     }
 
     /// Drops accents, but not the marks that spell Japanese, Indic, Thai, Lao and Tibetan words.

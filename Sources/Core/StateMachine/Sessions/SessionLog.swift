@@ -263,13 +263,7 @@ struct SessionLog: Sendable {
 
     /// The chunk that has the entry at `index`.
     func place(of index: UInt64) -> Int {
-        var low = 0
-        var high = chunks.count - 1
-        while low < high {
-            let middle = (low + high + 1) / 2
-            if chunks[middle].first <= index { low = middle } else { high = middle - 1 }
-        }
-        return low
+        max(0, chunks.partitionPoint { $0.first > index } - 1)
     }
 }
 

@@ -1,7 +1,5 @@
 import Bytes
 import Glibc
-import Raft
-import Storage
 
 /// Parses a `--config` file: a JSON object whose keys are flag names without `--`.
 ///
@@ -63,8 +61,8 @@ extension ConfigurationFile {
     /// Reads a file.
     /// - Throws: if it cannot be read; exit 78.
     public static func read(_ path: String) throws(StartFailure) -> [UInt8] {
-        try Result { () throws(DiskReadFailure) in try FileReader.contents(of: path, maximumSize: maximumSize) }
-            .mapError { refusal(path, "cannot be read: \($0.reason)") }.get()
+        try Result { () throws(SavedText.Failure) in try TextFile.read(path, maximumSize: maximumSize) }
+            .mapError { refusal(path, "cannot be read: \($0)") }.get()
     }
 
     /// Reads a file again. Fails for a pipe, which would block.

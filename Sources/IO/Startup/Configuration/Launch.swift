@@ -26,12 +26,13 @@ extension Options {
     /// Reads the command line, the environment and the configuration file.
     /// - Parameter arguments: without the program's name.
     public static func parse(arguments: [String], _ surroundings: Surroundings) -> Launch {
-        let words = arguments.flatMap(separated)
+        var words = arguments.flatMap(separated)
         let isRecovery = words.first == RecoverFlags.name
+        if isRecovery { words.removeFirst() }
         let command: any SettingsCommand.Type = isRecovery ? RecoverFlags.self : DaemonFlags.self
         let flags: any SettingsCommand
         do {
-            flags = try command.parse(isRecovery ? Array(words.dropFirst()) : words)
+            flags = try command.parse(words)
         } catch {
             // The parser throws help and version as errors, too.
             guard command.exitCode(for: error).isSuccess else {
@@ -40,7 +41,8 @@ extension Options {
             }
             return .print(command.fullMessage(for: error, columns: 100))
         }
-        let repeated: [String] = RepeatedOptions.errors(in: words, of: command)
+        let lists: Set<String> = ["--peers", "--advertise-client-urls", "--allowed-hosts", "--allowed-origins"]
+        let repeated: [String] = RepeatedOptions.errors(in: words, lists: lists) { try command.parse($0) }
         guard repeated.isEmpty else { return .refuse(StartFailure(repeated.joined(separator: "; "), status: .usage)) }
         do throws(StartFailure) {
             let given: [FlagName: String] = FlagName.allCases.reduce(into: [:]) { $0[$1] = flags.given($1) }

@@ -1,5 +1,4 @@
 import Bytes
-import Console
 
 /// An environment variable that looks like a setting of raftd, but is none.
 struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
@@ -44,7 +43,8 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
     private static func similarFlag(to name: String) -> FlagName? {
         guard !name.hasSuffix("_IP") else { return nil }
         let isShort = name.count < prefix.count + 7 || name.dropLast(2).hasSuffix("_")
-        return FlagName.allCases.map { (flag: $0, distance: Spelling.distance(name, $0.environmentName)) }
+        return FlagName.allCases.map { (flag: $0, edits: name.difference(from: $0.environmentName)) }
+            .map { (flag: $0.flag, distance: max($0.edits.insertions.count, $0.edits.removals.count)) }
             .filter { $0.distance <= (isShort ? 1 : 2) }.min { $0.distance < $1.distance }?.flag
     }
 

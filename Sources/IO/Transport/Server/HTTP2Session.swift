@@ -21,7 +21,7 @@ public final class HTTP2Session {
     public let account: ResponseBudget.Account
     private var holders: [ObjectIdentifier: Holder] = [:]
     /// The events that did not fit into their turn. Nothing is read until they are handled.
-    private var backlog: FIFO<HTTP2Connection.Event> = FIFO()
+    private var backlog: Deque<HTTP2Connection.Event> = Deque()
     let connection: HTTP2Connection
     /// The server's when the connection was accepted.
     let options: HTTPServerOptions

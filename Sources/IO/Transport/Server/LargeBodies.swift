@@ -26,7 +26,7 @@ final class LargeBodies {
     static let thresholdBytes: Int = 3 << 20
 
     private var heldCount: Int = 0
-    private var waiting: FIFO<Waiter> = FIFO()
+    private var waiting: Deque<Waiter> = Deque()
 
     /// - Parameter onGrant: runs later, if the permit is not granted at once.
     func request(limit: Int, onGrant: @escaping () -> Void) -> Permit {

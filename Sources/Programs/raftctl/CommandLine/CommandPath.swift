@@ -1,19 +1,15 @@
 import ArgumentParser
 
 /// Locates the command in a command line before it is parsed, to accept options before it and `NOUN list`, and to report
-/// a misspelled one.
+/// an unknown one, which the parser would pass to the default command of its group.
 enum CommandPath {
     /// A word that is not a command of its group.
     struct UnknownCommand: Error, CustomStringConvertible {
         /// The group as it is typed, such as `raftctl token`.
         let group: String
         let word: String
-        let suggestion: String?
 
-        var description: String {
-            let question: String = suggestion.map { " Did you mean '\(group) \($0)'?" } ?? ""
-            return "Unknown command '\(ByteArgument.shown(word))'.\(question) See \(group) --help"
-        }
+        var description: String { "Unknown command '\(ByteArgument.shown(word))'. See \(group) --help" }
     }
 
     /// The options of ``ClusterOptions``, with true for those that take a value.
@@ -54,10 +50,7 @@ enum CommandPath {
             let listing: [String]? = path.isEmpty ? listings[word] : nil
             if let listing, listVerbs.contains(rest.first ?? "") { return listing + options + rest.dropFirst() }
             guard let command = commands.first(where: { $0.names.contains(word) }) else {
-                throw UnknownCommand(
-                    group: (root.names + path).joined(separator: " "), word: word,
-                    suggestion: CommandSuggestion.name(for: word, among: commands, isInGroup: !path.isEmpty)
-                        ?? listing?.first)
+                throw UnknownCommand(group: (root.names + path).joined(separator: " "), word: word)
             }
             path.append(word)
             commands = command.configuration.subcommands

@@ -21,9 +21,7 @@ struct TransactionCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let body = try StandardIO.readRequest(file: file)
-        let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(body) }
-            .mapError { ToolFailure("cannot read the transaction: \($0)") }.get()
-        let request = HTTPClientRequest.json(.post, "/v1/txn", text, headers: [idempotency.header])
+        let request = HTTPClientRequest.json(.post, "/v1/txn", body, headers: [idempotency.header])
         let document = try client.send(request, effect: .once).document()
         let hasSucceeded = document["succeeded"]?.bool ?? false
         switch cluster.output {

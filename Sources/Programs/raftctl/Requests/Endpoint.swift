@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 
 /// The address of a node, and whether it speaks TLS there.
@@ -22,6 +23,6 @@ struct Endpoint: Hashable, CustomStringConvertible {
     /// True if what is sent there does not leave this machine.
     var isLoopback: Bool {
         let host = Host.canonical(address.host)
-        return host == "localhost" || host == "::1" || Host.isIPv4(host) && host.hasPrefix("127.")
+        return host == "localhost" || host == "::1" || IPAddress.isV4(host) && host.hasPrefix("127.")
     }
 }

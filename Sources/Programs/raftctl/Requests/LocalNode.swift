@@ -12,7 +12,7 @@ struct LocalNode {
     static var defaultPath: String { StandardIO.variable("RAFTCTL_NODE_CONFIG") ?? "/etc/raftd/raftd.json" }
 
     init(_ path: String) throws(ToolFailure) {
-        let bytes: [UInt8] = try StandardIO.read(file: path)
+        let bytes: [UInt8] = try StandardIO.readText(file: path)
         let document: JSONValue = try Result { () throws(SavedText.Failure) in try SavedText.json(bytes) }
             .mapError { ToolFailure("\(path) is not JSON: \($0)") }.get()
         guard let settings = document.object else {

@@ -55,8 +55,7 @@ struct FoundToken: Equatable {
     /// Reads the token in a file; nil for a device without content, such as `/dev/null`.
     private static func read(_ path: String) throws(ToolFailure) -> FoundToken? {
         guard let bytes = try StandardIO.readSecret(file: path) else { return nil }
-        let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
-            .mapError { ToolFailure("cannot read \(path): \($0)") }.get()
+        let text = try StandardIO.text(of: path) { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
         var found = try parse(String(decoding: text, as: UTF8.self), source: path)
         var status = stat()
         found.isFile = stat(StandardIO.resolved(path), &status) == 0 && status.st_mode & S_IFMT == S_IFREG

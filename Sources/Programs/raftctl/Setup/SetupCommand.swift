@@ -124,9 +124,7 @@ struct SetupCommand: ParsableCommand {
     private func backupSettings(of node: LocalNode, with repository: String) throws -> StagedFile {
         let path: String = node.file("backup.env")
         let exists: Bool = StandardIO.exists(path)
-        let bytes: [UInt8] = exists ? try StandardIO.read(file: path) : []
-        let text: [UInt8] = try Result { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
-            .mapError { ToolFailure("cannot read \(path): \($0)") }.get()
+        let text: [UInt8] = exists ? try StandardIO.readText(file: path) : []
         var lines: [Substring] = String(decoding: text, as: UTF8.self)
             .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
             .filter { $0.prefixMatch(of: /\s*(export\s+)?RAFTCTL_REPO\s*=/) == nil }

@@ -3,6 +3,7 @@ import Console
 import Glibc
 import HTTP
 import Raft
+import Startup
 import Synchronization
 
 /// Reads stdin and files, and writes values and progress.
@@ -28,8 +29,9 @@ enum StandardIO {
 
     /// Reads the body of a request from a file, or from stdin if `path` is nil or `-`.
     static func readRequest(file path: String?) throws(ToolFailure) -> [UInt8] {
-        guard let path, path != "-" else { return try readInput(limit: maximumRequestSize) }
-        return try read(file: path, limit: maximumRequestSize)
+        if let path, path != "-" { return try readText(file: path, limit: maximumRequestSize) }
+        let bytes = try readInput(limit: maximumRequestSize)
+        return try text(of: "standard input") { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
     }
 
     /// Reads a file.
@@ -41,13 +43,20 @@ enum StandardIO {
         return try readAll(descriptor, name: path, limit: limit)
     }
 
+    /// Reads a text file or a pipe, and returns UTF-8.
+    static func readText(file path: String, limit: Int = maximumSettingsSize) throws(ToolFailure) -> [UInt8] {
+        try text(of: path) { () throws(SavedText.Failure) in try TextFile.read(resolved(path), maximumSize: limit) }
+    }
+
     static func readPEM(file path: String) throws(ToolFailure) -> [UInt8] {
-        let bytes = try read(file: path)
-        do {
-            return try SavedText.pem(bytes)
-        } catch {
-            throw ToolFailure("cannot read \(path): \(error)")
+        try text(of: path) { () throws(SavedText.Failure) in
+            try TextFile.readPEM(resolved(path), maximumSize: maximumSettingsSize)
         }
+    }
+
+    /// Calls `read`, and names the input in its error.
+    static func text(of name: String, _ read: () throws(SavedText.Failure) -> [UInt8]) throws(ToolFailure) -> [UInt8] {
+        do { return try read() } catch { throw ToolFailure("cannot read \(name): \(error)") }
     }
 
     /// The path itself if it exists; otherwise with `~` expanded and without a line end.

@@ -99,7 +99,7 @@ public final class OpenCalls {
     private var calls = IdentitySet<Call>()
     private var counts = [Int](repeating: 0, count: Quota.allCases.count)
     /// The calls with a pending end.
-    private var ending: FIFO<Call> = FIFO()
+    private var ending: Deque<Call> = Deque()
     private var isStopping = false
     /// The facts at the last check of all calls.
     private var checkedTokenRevision: UInt64 = 0

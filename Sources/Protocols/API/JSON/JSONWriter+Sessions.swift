@@ -9,12 +9,13 @@ extension JSONWriter {
         pair("latest", summary.latest) { latest, json in
             json.object { json in
                 json.pair("output_heap", utf8: latest.outputHeap)
-                json.pair("timestamp", UTCTime.text(milliseconds: latest.timestamp))
+                json.key("timestamp")
+                json.value(unixMilliseconds: latest.timestamp)
             }
         }
         pair("forked_from", summary.origin) { origin, json in json.object { $0.pairs(of: origin) } }
         pairs(ofRevision: summary)
-        pair("changed_at", optional: summary.changedAt.map(UTCTime.text))
+        pair("changed_at", summary.changedAt) { time, json in json.value(unixMilliseconds: time) }
         pair("ttl", optionalMilliseconds: summary.ttl)
         pair("expires_in", optionalMilliseconds: summary.remaining)
         pair("closed", summary.status.closure) { closure, json in

@@ -7,7 +7,7 @@ struct EntryBatch {
     /// The first entry that is not completely encoded.
     private(set) var current: UInt64
     /// The rest of that entry: JSON, or the contents of a string, which are yet to be escaped.
-    private var parts: FIFO<(bytes: ArraySlice<UInt8>, isText: Bool)> = FIFO()
+    private var parts: Deque<(bytes: ArraySlice<UInt8>, isText: Bool)> = Deque()
     /// The bytes of its parts that are encoded.
     private var encodedBytes: Int = 0
 
@@ -19,7 +19,7 @@ struct EntryBatch {
     var isComplete: Bool { current == indexes.upperBound }
 
     /// Drops its references to the stored bytes. The next step finds them again.
-    mutating func releaseEntry() { parts = FIFO() }
+    mutating func releaseEntry() { parts = Deque() }
 
     /// Appends to `text` until it has about `limit` bytes.
     /// - Precondition: the log has the entries from ``current`` on.
@@ -98,7 +98,7 @@ struct EntryBatch {
         var remaining = encodedBytes
         while remaining > 0 {
             let (bytes, isText) = parts.removeFirst()
-            if remaining < bytes.count { parts.prepend([(bytes.dropFirst(remaining), isText)]) }
+            if remaining < bytes.count { parts.prepend((bytes.dropFirst(remaining), isText)) }
             remaining -= bytes.count
         }
     }
@@ -109,7 +109,7 @@ struct EntryBatch {
         // Escaping needs whole characters.
         while end < bytes.endIndex, bytes[end] & 0xC0 == 0x80 { end += 1 }
         encodedBytes += end - bytes.startIndex
-        if end < bytes.endIndex { parts.prepend([(bytes[end...], isText)]) }
+        if end < bytes.endIndex { parts.prepend((bytes[end...], isText)) }
         guard isText else { return ServerSentEvents.append(json: bytes[..<end], to: &text) }
         var json = JSONWriter()
         json.value(utf8: bytes[..<end])

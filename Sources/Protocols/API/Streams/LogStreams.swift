@@ -68,8 +68,8 @@ public final class LogStreams {
     /// Looked up, never iterated.
     private var byName: [LogName: Readers] = [:]
     /// New readers and those whose log has changed. They do not wait for the backlog.
-    private var woken: FIFO<Stream> = FIFO()
-    private var backlog: FIFO<Stream> = FIFO()
+    private var woken: Deque<Stream> = Deque()
+    private var backlog: Deque<Stream> = Deque()
     private var isScheduled: Bool = false
     private var lastApplied: UInt64 = 0
     private var barrierSentAt: UInt64 = 0
@@ -176,7 +176,7 @@ public final class LogStreams {
 
     // MARK: Turns
 
-    private static func add(_ stream: Stream, to queue: inout FIFO<Stream>) {
+    private static func add(_ stream: Stream, to queue: inout Deque<Stream>) {
         guard stream.stage == .idle else { return }
         stream.stage = .queued
         queue.append(stream)

@@ -96,7 +96,7 @@ extension WatchHub {
     /// Puts a watch that was not served back, first in its stream.
     func keepDue(_ watch: Watch) {
         watch.isDue = true
-        watch.stream.due.prepend([watch])
+        watch.stream.due.prepend(watch)
     }
 
     func send(_ page: Keyspace.EventPage, as responses: [WatchResponse], to watch: Watch) {

@@ -6,7 +6,7 @@ import StateMachine
 
 /// The streams whose next watch has reached such a revision.
 struct LargeRevisions {
-    var waiting: FIFO<WatchStream> = FIFO()
+    var waiting: Deque<WatchStream> = Deque()
     var isCollecting: Bool = false
 }
 

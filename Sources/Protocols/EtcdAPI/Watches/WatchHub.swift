@@ -25,8 +25,8 @@ final class WatchHub {
     var index = InterestIndex<Watch>()
     private(set) var streams = IdentitySet<WatchStream>()
     /// Closed streams whose watches are still in the index. They are removed in slices.
-    private var closing = FIFO<WatchStream>()
-    private var awake = FIFO<WatchStream>()
+    private var closing = Deque<WatchStream>()
+    private var awake = Deque<WatchStream>()
     /// The changes up to this revision have made their watches due, and so many of the next revision.
     var routed: Int64 = 0
     var routedOfNext: Int = 0
@@ -87,7 +87,7 @@ final class WatchHub {
 
     func close(_ stream: WatchStream) {
         stream.output = nil
-        stream.due = FIFO()
+        stream.due = Deque()
         stream.wantedProgress = nil
         stream.unnotifiedCount = 0
         guard streams.remove(stream) else { return }

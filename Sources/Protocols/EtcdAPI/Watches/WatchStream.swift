@@ -39,7 +39,7 @@ final class WatchStream {
     var watches: [Int64: Watch] = [:]
     /// The same watches, in a deterministic order.
     var all: IdentitySet<Watch> = IdentitySet()
-    var due: FIFO<Watch> = FIFO()
+    var due: Deque<Watch> = Deque()
     var nextID: Int64 = 0
     var isAwake: Bool = false
     /// True while it waits for the events of a large revision.

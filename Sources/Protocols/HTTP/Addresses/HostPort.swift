@@ -35,7 +35,7 @@ public enum Host {
     public static func parse(_ text: String) -> String? {
         if text.hasPrefix("[") && text.hasSuffix("]") {
             let ip = String(text.dropFirst().dropLast())
-            return isIPv6(ip) ? ip : nil
+            return IPAddress.isV6(ip) ? ip : nil
         }
         return isName(text) ? text : nil
     }
@@ -56,50 +56,11 @@ public enum Host {
         let parts = name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
         guard parts.allSatisfy({ 1...63 ~= $0.count && $0.allSatisfy(isNameByte) }) else { return false }
         guard let last = parts.last, last.allSatisfy(ASCII.isDigit) else { return true }
-        return isIPv4(text)
+        return IPAddress.isV4(text)
     }
 
     private static func isNameByte(_ byte: UInt8) -> Bool {
         ASCII.isDigit(byte) || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
             || UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte | 0x20
-    }
-}
-
-/// Checks of numeric addresses, with the rules of `inet_pton`.
-extension Host {
-    /// Four numbers up to 255 between dots, none with a leading zero.
-    public static func isIPv4(_ text: String) -> Bool { isIPv4(Substring(text).utf8) }
-
-    private static func isIPv4(_ text: Substring.UTF8View) -> Bool {
-        let parts = text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        return parts.count == 4
-            && parts.allSatisfy { part in
-                guard 1...3 ~= part.count, part.allSatisfy(ASCII.isDigit) else { return false }
-                guard part.count == 1 || part.first != UInt8(ascii: "0") else { return false }
-                return part.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) } <= 255
-            }
-    }
-
-    /// Eight groups of up to four hexadecimal digits between colons. `::` stands once for one or more groups of zeros, an IPv4 address at
-    /// the end for two groups (RFC 4291 section 2.2). No zone.
-    public static func isIPv6(_ text: String) -> Bool {
-        let text = Substring(text).utf8
-        guard let gap = text.firstRange(of: "::".utf8) else { return groupCount(text, mayEndInIPv4: true) == 8 }
-        guard let before = groupCount(text[..<gap.lowerBound], mayEndInIPv4: false),
-            let after = groupCount(text[gap.upperBound...], mayEndInIPv4: true)
-        else { return false }
-        return before + after < 8
-    }
-
-    /// The number of 16-bit groups; nil if anything else stands between the colons.
-    private static func groupCount(_ text: Substring.UTF8View, mayEndInIPv4: Bool) -> Int? {
-        guard !text.isEmpty else { return 0 }
-        var groups = text.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-        let endsInIPv4 = mayEndInIPv4 && groups.last.map(isIPv4) == true
-        if endsInIPv4 { groups.removeLast() }
-        guard groups.allSatisfy({ 1...4 ~= $0.count && $0.allSatisfy { Hex.value(ofDigit: $0) != nil } }) else {
-            return nil
-        }
-        return groups.count + (endsInIPv4 ? 2 : 0)
     }
 }

@@ -133,7 +133,7 @@ private final class Quota {
 
     let limit: Int
     private(set) var used: Int = 0
-    private var waiters: FIFO<(amount: Int, isWanted: () -> Bool, granted: (Hold) -> Void)> = FIFO()
+    private var waiters: Deque<(amount: Int, isWanted: () -> Bool, granted: (Hold) -> Void)> = Deque()
     private var isGranting: Bool = false
 
     init(limit: Int) { self.limit = limit }

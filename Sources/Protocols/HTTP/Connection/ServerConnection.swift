@@ -49,7 +49,7 @@ public struct ServerConnection {
     var heldInput: [UInt8] = []
     var output: [UInt8] = []
     /// Output that precedes `output`, and its size: large bodies are not copied.
-    var pieces: FIFO<[UInt8]> = FIFO()
+    var pieces: Deque<[UInt8]> = Deque()
     var pieceBytes: Int = 0
     var owesContinue = false
     var isDraining = false
@@ -147,7 +147,7 @@ public struct ServerConnection {
     /// Drops the output of a connection that has closed.
     public mutating func discardOutput() {
         finish()
-        pieces = FIFO()
+        pieces = Deque()
         pieceBytes = 0
     }
 

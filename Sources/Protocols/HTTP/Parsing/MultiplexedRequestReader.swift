@@ -19,7 +19,7 @@ public struct MultiplexedRequestReader {
     private var text: [UInt8] = []
     private var offset: Int = 0
     /// The body that follows `text`: `frames`, then `tail`.
-    private var frames: FIFO<[UInt8]> = FIFO()
+    private var frames: Deque<[UInt8]> = Deque()
     private var tail: [UInt8] = []
     private var isChunked: Bool = false
     private var declaredBytes: Int?

@@ -17,8 +17,8 @@ public struct RPCIDScanner: Sendable {
     private var hasFoundID = false
 
     private var depth = 0
-    private var isInString = false
-    private var isEscaped = false
+    /// The quote, and possibly a backslash, with which the next piece continues a string; otherwise empty.
+    private var openString: [UInt8] = []
     /// The current member of the outermost object, without blanks and nested values.
     private var member: [UInt8] = []
 
@@ -26,44 +26,27 @@ public struct RPCIDScanner: Sendable {
 
     /// Reads the next piece of the text.
     public mutating func read(_ piece: [UInt8]) {
-        for byte in piece {
-            if isFinished { return }
-            if isInString { takeText(byte) } else { take(byte) }
-        }
-    }
-
-    private mutating func takeText(_ byte: UInt8) {
-        keep(byte)
-        if isEscaped {
-            isEscaped = false
-        } else if byte == UInt8(ascii: "\\") {
-            isEscaped = true
-        } else if byte == UInt8(ascii: "\"") {
-            isInString = false
-        }
-    }
-
-    private mutating func take(_ byte: UInt8) {
-        switch byte {
-        case UInt8(ascii: "{"), UInt8(ascii: "["):
-            depth += 1
-            isFinished = hasFoundID
-        case UInt8(ascii: "}"), UInt8(ascii: "]"):
-            if depth == 1 {
-                finishMember()
+        var repeatedCount = openString.count
+        var tokens = JSONTokenizer(exchange(&openString, with: []) + piece)
+        while !isFinished, let (token, start) = tokens.nextToken() {
+            switch token {
+            case .byte("{"), .byte("["):
+                depth += 1
                 isFinished = hasFoundID
+            case .byte("}"), .byte("]"):
+                if depth == 1 {
+                    finishMember()
+                    isFinished = hasFoundID
+                }
+                depth = max(0, depth - 1)
+            case .byte(","): if depth == 1 { finishMember() }
+            default:
+                if case .cutString(let endsInEscape) = token { openString = Array((endsInEscape ? #""\"# : "\"").utf8) }
+                let text = tokens.bytes[start + repeatedCount..<tokens.position]
+                if depth == 1 { member += text.prefix(Self.maximumCount - member.count) }
             }
-            depth = max(0, depth - 1)
-        case UInt8(ascii: ","): if depth == 1 { finishMember() }
-        case 0x20, 0x09, 0x0A, 0x0D: break
-        default:
-            isInString = byte == UInt8(ascii: "\"")
-            keep(byte)
+            repeatedCount = 0
         }
-    }
-
-    private mutating func keep(_ byte: UInt8) {
-        if depth == 1, member.count < RPCIDScanner.maximumCount { member.append(byte) }
     }
 
     private mutating func finishMember() {

@@ -4,16 +4,11 @@ public import HTTP
 
 /// Parses and encodes JSON-RPC messages.
 public enum RPCText {
-    /// Some Windows clients send it first. A parser may ignore it (RFC 8259, section 8.1).
-    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
-
     /// Parses the JSON of a client's message.
     /// - Throws: if it is not JSON.
     public static func document(_ text: [UInt8], maxValues: Int = .max) throws(RPCFailure) -> JSONValue {
         do {
-            let isMarked = text.starts(with: byteOrderMark)
-            return try JSONParser.parse(
-                isMarked ? Array(text.dropFirst(byteOrderMark.count)) : text, maxValues: maxValues)
+            return try JSONParser.parse(SavedText.withoutByteOrderMark(text), maxValues: maxValues)
         } catch {
             throw RPCFailure(id: id(in: text), .parseError("\(error)"))
         }

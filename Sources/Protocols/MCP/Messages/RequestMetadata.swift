@@ -64,7 +64,7 @@ public enum HeaderText {
     public static func decoded(_ value: String) -> String? {
         guard value.hasPrefix("=?base64?"), value.hasSuffix("?="), value.utf8.count >= 11 else { return value }
         let payload = String(value.dropFirst(9).dropLast(2))
-        guard let bytes = Base64.decode(payload), Base64.encode(bytes) == payload else { return nil }
+        guard let bytes = Base64.decode(payload) else { return nil }
         return UTF8Text.string(bytes[...])
     }
 }

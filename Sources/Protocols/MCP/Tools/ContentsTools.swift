@@ -47,7 +47,7 @@ enum ContentsTools {
         case (let text?, nil): return ("text", text)
         case (nil, let encoded?):
             // Many encoders break their lines.
-            guard let bytes = Base64.decode(encoded.filter { $0 > UInt8(ascii: " ") }) else {
+            guard let bytes = Base64.decode(encoded.filter { $0 > UInt8(ascii: " ") }[...]) else {
                 throw ArgumentFailure("base64", "must be Base64 with padding")
             }
             return ("base64", bytes)

@@ -1,6 +1,8 @@
 import Bytes
 import Compaction
+import Diagnostics
 import Raft
+import Replica
 import ReplicaTypes
 import Simulation
 import StateMachine
