@@ -30,6 +30,9 @@ extension Replica {
 
     /// Passes a request from another node of this cluster to the part that serves it.
     private func dispatch(_ request: PeerRequest, token: UInt64, now: Instant) {
+        func stepEngine(_ body: RaftRequest.Body) {
+            raft.step(.request(RaftRequest(header: request.header, body: body), token: token), now: now)
+        }
         switch request.body {
         case .invite, .ping, .suspend, .joinCheck: break
         case .hello(let hello):
@@ -40,10 +43,12 @@ extension Replica {
             reply(.hello(discovery.answer(hello, request.header, discoveryView)), to: request.header, token: token)
         case .appendEntries(let append) where contradictsCommittedEntry(append, term: request.header.term):
             rejectContradiction(request.header, token: token)
-        case .requestVote, .appendEntries, .heartbeat, .timeoutNow:
-            raft.step(.request(request, token: token), now: now)
-            if case .heartbeat(let heartbeat) = request.body, let view = heartbeat.view, view.obstacle != nil,
-                raft.leader?.instance == request.header.sender.instance
+        case .appendEntries(let append): stepEngine(.appendEntries(append))
+        case .requestVote(let vote): stepEngine(.requestVote(vote))
+        case .timeoutNow: stepEngine(.timeoutNow)
+        case .heartbeat(let heartbeat):
+            stepEngine(.heartbeat(heartbeat))
+            if let view = heartbeat.view, view.obstacle != nil, raft.leader?.instance == request.header.sender.instance
             {
                 confirmation.note(view)
             }
@@ -128,7 +133,7 @@ extension Replica {
     ///   - header: that of the request.
     ///   - token: names the connection that it came from.
     func reply(_ body: PeerResponse.Body, to header: PeerHeader, token: UInt64) {
-        effects.append(.reply(raft.response(body, to: header), token: token))
+        effects.append(.reply(PeerResponse(header: raft.header(for: header.sender.instance), body: body), token: token))
     }
 
     /// Reports that another node knows this one's id with another data directory.
@@ -173,12 +178,22 @@ extension Replica {
         } else {
             noteHeard(context, now: now)
         }
-        switch (response.body, context) {
-        case (.requestVote, .consensus(let member)), (.appendEntries, .append(let member)),
-            (.heartbeat, .consensus(let member)), (.refused, .consensus(let member)), (.refused, .append(let member)):
+        dispatch(response, context: context, now: now)
+    }
+
+    /// Passes a response from another node of this cluster to the part that has sent the request.
+    private func dispatch(_ response: PeerResponse, context: SendContext, now: Instant) {
+        func stepEngine(_ body: RaftResponse.Body, from member: Member.Number) {
             if case .append = context { confirmation.appended(to: member, failure: nil) }
             guard mayBind(member, to: response.header.sender, now: now) else { return }
-            raft.step(.response(response, from: member), now: now)
+            raft.step(.response(RaftResponse(header: response.header, body: body), from: member), now: now)
+        }
+        switch (response.body, context) {
+        case (.requestVote(let vote), .consensus(let member)): stepEngine(.requestVote(vote), from: member)
+        case (.appendEntries(let append), .append(let member)): stepEngine(.appendEntries(append), from: member)
+        case (.heartbeat(let heartbeat), .consensus(let member)): stepEngine(.heartbeat(heartbeat), from: member)
+        case (.refused(let refusal), .consensus(let member)), (.refused(let refusal), .append(let member)):
+            stepEngine(.refused(refusal), from: member)
         case (.timeoutNow, .consensus): break
         case (.installSnapshot(let answer), .snapshot(let member, let transfer)):
             receiveSnapshotAnswer(answer, header: response.header, member: member, transfer: transfer, now: now)

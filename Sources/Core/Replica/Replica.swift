@@ -315,12 +315,12 @@ public final class Replica {
         if effects.isEmpty, messages.count > 1 { effects.reserveCapacity(messages.count + 1) }
         for message in messages {
             switch message {
-            case .request(let request, let number): emit(request, to: number)
+            case .request(let request, let number): emit(PeerRequest(request), to: number)
             case .reply(let response, let token):
                 if isApplyQueueFull, case .appendEntries = response.body {
                     unapplied.heldAcknowledgements.append(message)
                 } else {
-                    effects.append(.reply(raft.current(response), token: token))
+                    effects.append(.reply(PeerResponse(raft.current(response)), token: token))
                 }
             }
         }

@@ -32,7 +32,7 @@ public enum ConfigurationCodec {
         writer.append(version)
         writer.append(configuration.clusterID)
         writer.append(configuration.nextNumber)
-        writer.append(count: configuration.members.count, maximum: PeerCodec.maximumMembers)
+        writer.append(count: configuration.members.count, maximum: Configuration.maximumMembers)
         for member in configuration.members { append(member, to: &writer) }
         return writer.bytes
     }
@@ -45,7 +45,7 @@ public enum ConfigurationCodec {
         let clusterID = try reader.randomID("cluster id")
         let nextNumber = try reader.uint32("next number")
         // Number, flags, length and one byte of an address.
-        let count = try reader.count("members", maximum: PeerCodec.maximumMembers, minimumSize: 4 + 1 + 2)
+        let count = try reader.count("members", maximum: Configuration.maximumMembers, minimumSize: 4 + 1 + 2)
         var members: [Member] = []
         members.reserveCapacity(count)
         for _ in 0..<count { members.append(try readMember(from: &reader)) }
@@ -61,8 +61,8 @@ public enum ConfigurationCodec {
         if member.instance != nil { flags |= Flags.bound }
         if member.isToBePromoted { flags |= Flags.toBePromoted }
         writer.append(flags)
-        if let nodeID = member.nodeID { writer.append(text: nodeID, maximum: PeerCodec.maximumNodeIDSize) }
-        writer.append(text: member.address, maximum: PeerCodec.maximumAddressSize)
+        if let nodeID = member.nodeID { writer.append(text: nodeID, maximum: Member.maximumNodeIDSize) }
+        writer.append(text: member.address, maximum: Member.maximumAddressSize)
         if let instance = member.instance { writer.append(instance) }
     }
 
@@ -71,8 +71,8 @@ public enum ConfigurationCodec {
         let known = Flags.learner | Flags.named | Flags.bound | Flags.toBePromoted
         let flags = try reader.flags("member's flags", known: known)
         let isNamed = flags & Flags.named != 0
-        let nodeID = isNamed ? try reader.text("member's node id", maximum: PeerCodec.maximumNodeIDSize) : nil
-        let address = try reader.text("member's address", maximum: PeerCodec.maximumAddressSize)
+        let nodeID = isNamed ? try reader.text("member's node id", maximum: Member.maximumNodeIDSize) : nil
+        let address = try reader.text("member's address", maximum: Member.maximumAddressSize)
         let instance = flags & Flags.bound != 0 ? try reader.presentID("member's instance") : nil
         let isLearner = flags & Flags.learner != 0
         return Member(

@@ -23,23 +23,23 @@ extension PeerCodec {
         switch request {
         case .join(let nodeID, let address, let asLearner):
             writer.append(Tag.join.rawValue)
-            writer.append(text: nodeID, maximum: maximumNodeIDSize)
-            writer.append(text: address, maximum: maximumAddressSize)
+            writer.append(text: nodeID, maximum: Member.maximumNodeIDSize)
+            writer.append(text: address, maximum: Member.maximumAddressSize)
             writer.append(asLearner)
         case .leave(let nodeID, let member?, let losesCopies):
             writer.append(Tag.leaveByNumber.rawValue)
-            writer.append(text: nodeID, maximum: maximumNodeIDSize)
+            writer.append(text: nodeID, maximum: Member.maximumNodeIDSize)
             writer.append(member)
             writer.append(losesCopies)
         case .leave(let nodeID, nil, let losesCopies):
             writer.append((losesCopies ? Tag.leaveLosingCopies : .leave).rawValue)
-            writer.append(text: nodeID, maximum: maximumNodeIDSize)
+            writer.append(text: nodeID, maximum: Member.maximumNodeIDSize)
         case .transfer(let nodeID):
             writer.append(Tag.transfer.rawValue)
-            writer.append(text: nodeID, maximum: maximumNodeIDSize)
+            writer.append(text: nodeID, maximum: Member.maximumNodeIDSize)
         case .replace(let nodeID, let instance, let losesCopies):
             writer.append((losesCopies ? Tag.replaceLosingCopies : .replace).rawValue)
-            writer.append(text: nodeID, maximum: maximumNodeIDSize)
+            writer.append(text: nodeID, maximum: Member.maximumNodeIDSize)
             writer.append(instance)
         }
     }
@@ -47,10 +47,10 @@ extension PeerCodec {
     static func readAdminRequest(from reader: inout FieldReader) throws(Failure) -> AdminRequest {
         let tag = try reader.byte("admin request")
         guard let tag = Tag(rawValue: tag) else { throw .malformed("admin request: \(tag) is unknown") }
-        let nodeID = try reader.text("node id", maximum: maximumNodeIDSize)
+        let nodeID = try reader.text("node id", maximum: Member.maximumNodeIDSize)
         switch tag {
         case .join:
-            let address = try reader.text("address", maximum: maximumAddressSize)
+            let address = try reader.text("address", maximum: Member.maximumAddressSize)
             return .join(nodeID: nodeID, address: address, asLearner: try reader.boolean("learner"))
         case .leave, .leaveLosingCopies: return .leave(nodeID: nodeID, losesCopies: tag != .leave)
         case .leaveByNumber:

@@ -7,13 +7,13 @@ import Bytes
 ///     0x8F Invite  accepted (1), then the reason (text) if it was not
 extension PeerCodec {
     static func append(_ invitation: Invitation, to writer: inout ByteWriter) {
-        writer.append(text: invitation.address, maximum: maximumAddressSize)
+        writer.append(text: invitation.address, maximum: Member.maximumAddressSize)
         writer.append(invitation.recipientTerm)
         writer.append(invitation.isMember)
     }
 
     static func readInvitation(from reader: inout FieldReader) throws(Failure) -> Invitation {
-        let address = try reader.text("address", maximum: maximumAddressSize)
+        let address = try reader.text("address", maximum: Member.maximumAddressSize)
         let term = try reader.uint64("recipient's term")
         return Invitation(address: address, recipientTerm: term, isMember: try reader.boolean("member"))
     }
@@ -33,7 +33,7 @@ extension PeerCodec {
 
     static func append(_ affiliation: Affiliation, to writer: inout ByteWriter) {
         writer.append(affiliation.kind.rawValue)
-        writer.append(text: affiliation.address, maximum: maximumAddressSize)
+        writer.append(text: affiliation.address, maximum: Member.maximumAddressSize)
         writer.append(affiliation.isAddressExplicit)
         append(affiliation.peers, to: &writer)
     }
@@ -41,7 +41,7 @@ extension PeerCodec {
     static func readAffiliation(from reader: inout FieldReader) throws(Failure) -> Affiliation {
         let code = try reader.byte("affiliation")
         guard let kind = Affiliation.Kind(rawValue: code) else { throw .malformed("affiliation: \(code) is unknown") }
-        let address = try reader.text("address", maximum: maximumAddressSize)
+        let address = try reader.text("address", maximum: Member.maximumAddressSize)
         let isExplicit = try reader.boolean("explicit")
         return Affiliation(kind, address: address, isAddressExplicit: isExplicit, peers: try readPeers(from: &reader))
     }

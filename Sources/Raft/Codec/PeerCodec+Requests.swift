@@ -132,7 +132,7 @@ extension PeerCodec {
         case .joinCheck(.affiliation), .joinCheck(.data): break
         case .joinCheck(let check):
             writer.append(check != .target)
-            if case .callback(let address) = check { writer.append(text: address, maximum: maximumAddressSize) }
+            if case .callback(let address) = check { writer.append(text: address, maximum: Member.maximumAddressSize) }
         case .chunks(let request): append(request, to: &writer)
         case .administer(let request), .withdraw(let request): append(request, to: &writer)
         }
@@ -173,7 +173,7 @@ extension PeerCodec {
         case .dataCheck: return .joinCheck(.data)
         case .joinCheck:
             guard try reader.boolean("callback") else { return .joinCheck(.target) }
-            return .joinCheck(.callback(address: try reader.text("address", maximum: maximumAddressSize)))
+            return .joinCheck(.callback(address: try reader.text("address", maximum: Member.maximumAddressSize)))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))
@@ -196,8 +196,8 @@ extension PeerCodec {
         let match = try readPosition("match", limit: header.term, from: &reader)
         let committed = try readPosition("committed", limit: header.term, from: &reader)
         let faultTolerance = try reader.uint32("fault tolerance")
-        guard faultTolerance <= maximumMembers else {
-            throw .malformed("fault tolerance: \(faultTolerance) exceeds the limit of \(maximumMembers)")
+        guard faultTolerance <= Configuration.maximumMembers else {
+            throw .malformed("fault tolerance: \(faultTolerance) exceeds the limit of \(Configuration.maximumMembers)")
         }
         return LeaderView(match: match, committed: committed, faultTolerance: Int(faultTolerance))
     }
@@ -207,7 +207,7 @@ extension PeerCodec {
     private static func append(_ message: AppendEntries, to writer: inout ByteWriter) {
         append(message.previous, to: &writer)
         writer.append(message.leaderCommit)
-        writer.append(count: message.entries.count, maximum: maximumEntries)
+        writer.append(count: message.entries.count, maximum: AppendEntries.maximumEntries)
         var index = message.previous.index
         for entry in message.entries {
             index += 1
@@ -226,7 +226,7 @@ extension PeerCodec {
     ) throws(Failure) -> AppendEntries {
         let previous = try readPosition("previous position", limit: header.term, from: &reader)
         let leaderCommit = try reader.uint64("leader's commit")
-        let count = try reader.count("entries", maximum: maximumEntries, minimumSize: minimumEntrySize)
+        let count = try reader.count("entries", maximum: AppendEntries.maximumEntries, minimumSize: minimumEntrySize)
         var entries: [LogEntry] = []
         entries.reserveCapacity(count)
         // The first entry of a log is of term 1 at least.
@@ -268,38 +268,38 @@ extension PeerCodec {
     // MARK: Hello
 
     private static func append(_ hello: Hello, to writer: inout ByteWriter) {
-        writer.append(text: hello.address, maximum: maximumAddressSize)
+        writer.append(text: hello.address, maximum: Member.maximumAddressSize)
         writer.append(hello.isAddressExplicit)
-        writer.append(text: hello.recipientAddress, maximum: maximumAddressSize)
+        writer.append(text: hello.recipientAddress, maximum: Member.maximumAddressSize)
         append(hello.peers, to: &writer)
     }
 
     private static func readHello(from reader: inout FieldReader) throws(Failure) -> Hello {
-        let address = try reader.text("address", maximum: maximumAddressSize)
+        let address = try reader.text("address", maximum: Member.maximumAddressSize)
         let isExplicit = try reader.boolean("explicit")
-        let recipientAddress = try reader.text("recipient's address", maximum: maximumAddressSize)
+        let recipientAddress = try reader.text("recipient's address", maximum: Member.maximumAddressSize)
         let peers = try readPeers(from: &reader)
         return Hello(address: address, isAddressExplicit: isExplicit, recipientAddress: recipientAddress, peers: peers)
     }
 
     static func append(_ peers: [PeerSpecification], to writer: inout ByteWriter) {
-        writer.append(count: peers.count, maximum: maximumMembers)
+        writer.append(count: peers.count, maximum: Configuration.maximumMembers)
         for peer in peers {
             writer.append(peer.nodeID != nil)
-            if let nodeID = peer.nodeID { writer.append(text: nodeID, maximum: maximumNodeIDSize) }
-            writer.append(text: peer.address, maximum: maximumAddressSize)
+            if let nodeID = peer.nodeID { writer.append(text: nodeID, maximum: Member.maximumNodeIDSize) }
+            writer.append(text: peer.address, maximum: Member.maximumAddressSize)
         }
     }
 
     static func readPeers(from reader: inout FieldReader) throws(Failure) -> [PeerSpecification] {
         // A nameless peer takes a flag, a length and one byte at least.
-        let count = try reader.count("peers", maximum: maximumMembers, minimumSize: 3)
+        let count = try reader.count("peers", maximum: Configuration.maximumMembers, minimumSize: 3)
         var peers: [PeerSpecification] = []
         peers.reserveCapacity(count)
         for _ in 0..<count {
             let isNamed = try reader.boolean("peer's flags")
-            let nodeID = isNamed ? try reader.text("peer's node id", maximum: maximumNodeIDSize) : nil
-            let address = try reader.text("peer's address", maximum: maximumAddressSize)
+            let nodeID = isNamed ? try reader.text("peer's node id", maximum: Member.maximumNodeIDSize) : nil
+            let address = try reader.text("peer's address", maximum: Member.maximumAddressSize)
             peers.append(PeerSpecification(nodeID: nodeID, address: address))
         }
         return peers

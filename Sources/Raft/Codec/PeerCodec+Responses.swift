@@ -176,7 +176,7 @@ extension PeerCodec {
     // MARK: Hello
 
     private static func append(_ response: HelloResponse, to writer: inout ByteWriter) {
-        writer.append(text: response.address, maximum: maximumAddressSize)
+        writer.append(text: response.address, maximum: Member.maximumAddressSize)
         writer.append(response.isAddressExplicit)
         append(response.peers, to: &writer)
         switch response.standing {
@@ -188,7 +188,7 @@ extension PeerCodec {
     private static func readHelloResponse(
         _ header: PeerHeader, from reader: inout FieldReader
     ) throws(Failure) -> HelloResponse {
-        let address = try reader.text("address", maximum: maximumAddressSize)
+        let address = try reader.text("address", maximum: Member.maximumAddressSize)
         let isExplicit = try reader.boolean("explicit")
         let peers = try readPeers(from: &reader)
         let code = try reader.byte("standing")

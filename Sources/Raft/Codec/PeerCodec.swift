@@ -24,17 +24,8 @@ public enum PeerCodec {
     public static let protocolVersion: UInt8 = 2
     /// The largest frame, in bytes. The HTTP server must accept bodies of this size, and a batch with the largest value must fit.
     public static let maximumFrameSize = 64 << 20
-    /// The most entries in one AppendEntries.
-    public static let maximumEntries = 65_536
     /// The most commands in one Propose.
     public static let maximumCommands = 65_536
-    /// The most members in a configuration, and the most addresses in a list of peers.
-    public static let maximumMembers = Configuration.maximumMembers
-    /// The longest node id, in bytes of UTF-8.
-    public static let maximumNodeIDSize = 255
-    /// The longest address (`host:port`), in bytes of UTF-8. A DNS name has at most 253.
-    public static let maximumAddressSize = 512
-
     /// The most bytes of a snapshot in one message.
     public static let maximumPieceSize = 1 << 20
     /// The longest reason of a refusal, in bytes of UTF-8; longer texts are clipped.
@@ -44,7 +35,7 @@ public enum PeerCodec {
     static let checksumSize = 4
     /// Everything but the body, with a node id of one byte.
     static let minimumFrameSize = 4 + 1 + 1 + 16 + 16 + 2 + 16 + 8 + checksumSize
-    static let maximumMetadataSize = minimumFrameSize + maximumNodeIDSize
+    static let maximumMetadataSize = minimumFrameSize + Member.maximumNodeIDSize
 
     /// The frame of a request.
     /// - Precondition: within the limits above.
@@ -91,7 +82,7 @@ public enum PeerCodec {
 
     private static func append(_ header: PeerHeader, kind: UInt8, to writer: inout ByteWriter) {
         let nodeID = header.sender.nodeID.utf8
-        invariant(1...maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
+        invariant(1...Member.maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
         // Swift 6.2 crashes if a closure takes the span of a view that it captures.
         let nodeIDBytes = nodeID.span
         writer.bytes.append(atMost: maximumMetadataSize) { output in
@@ -109,7 +100,7 @@ public enum PeerCodec {
     private static func readHeader(from reader: inout FieldReader) throws(Failure) -> PeerHeader {
         let clusterID = try reader.randomID("cluster id")
         let instance = try reader.presentID("sender's instance")
-        let nodeID = try reader.text("sender's node id", maximum: maximumNodeIDSize)
+        let nodeID = try reader.text("sender's node id", maximum: Member.maximumNodeIDSize)
         let recipient = try reader.randomID("recipient")
         let term = try reader.uint64("term")
         guard term <= LogPosition.maximumTerm else {

@@ -3,9 +3,9 @@ public enum Event: Sendable {
     /// The deadline of the last `Ready` has passed, or may have.
     case tick
     /// A request from another node. `token` comes back in the reply.
-    case request(PeerRequest, token: UInt64)
+    case request(RaftRequest, token: UInt64)
     /// A response from the process at the address of member `from`.
-    case response(PeerResponse, from: Member.Number)
+    case response(RaftResponse, from: Member.Number)
     /// The connection for the member's log has failed: whatever was in flight to it has to be sent again.
     case unreachable(Member.Number)
     /// Another request to the member has failed. Its entries are still on their way.

@@ -48,8 +48,8 @@ public struct Progress: Sendable, Equatable {
     private var lostIndex: LogIndex = 0
     /// The highest index that the member is known to have committed, and so applied: a heartbeat told it, and was answered.
     public private(set) var knownCommit: LogIndex = 0
-    /// The heartbeat whose answer raises `knownCommit` next.
-    private var commitTold: CommitTold?
+    /// The heartbeat whose response raises `knownCommit` next, and the commit index that it carried.
+    private var pendingCommit: PendingCommit?
     /// The last heartbeat round sent before the member was found to have lost entries; 0 if it never did.
     private(set) var lossRound: UInt64 = 0
     /// The time at which `matchIndex` has last risen; at first the time of the leader's election.
@@ -65,7 +65,7 @@ public struct Progress: Sendable, Equatable {
     /// The time at which the last append was sent.
     private var lastAppend = Instant.zero
 
-    private struct CommitTold: Sendable, Equatable {
+    private struct PendingCommit: Sendable, Equatable {
         let round: UInt64
         let index: LogIndex
     }
@@ -127,18 +127,18 @@ public struct Progress: Sendable, Equatable {
         }
     }
 
-    /// A heartbeat of that round tells the member to commit up to `index`.
-    mutating func tell(commit index: LogIndex, round: UInt64) {
-        // One that tells less must not count for one before it that was lost.
-        if let told = commitTold, index >= told.index { return }
-        commitTold = index > knownCommit ? CommitTold(round: round, index: index) : nil
+    /// Records that the heartbeat of this round carries the commit index `index`.
+    mutating func recordSentCommit(_ index: LogIndex, round: UInt64) {
+        // The response to a heartbeat with a lower index must not acknowledge an earlier heartbeat that was lost.
+        if let pending = pendingCommit, index >= pending.index { return }
+        pendingCommit = index > knownCommit ? PendingCommit(round: round, index: index) : nil
     }
 
-    /// The member has done what the heartbeats up to that round told it.
-    mutating func obeyed(round: UInt64) {
-        guard let told = commitTold, told.round <= round else { return }
-        knownCommit = told.index
-        commitTold = nil
+    /// Records that the member has processed the heartbeats up to this round, and so knows their commit index.
+    mutating func acknowledgeCommit(round: UInt64) {
+        guard let pending = pendingCommit, pending.round <= round else { return }
+        knownCommit = pending.index
+        pendingCommit = nil
     }
 
     /// Starts over from `next`: the logs differ before it, or what was sent is lost.

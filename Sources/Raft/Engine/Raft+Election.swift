@@ -40,7 +40,7 @@ extension Raft {
         for member in configuration.voters where member.instance != identity.instance {
             var header = header(for: member.instance ?? .none)
             header.term = currentTerm + 1
-            let request = PeerRequest(
+            let request = RaftRequest(
                 header: header, body: .requestVote(RequestVote(lastLog: log.lastPosition, isPreVote: true)))
             ready.messages.append(.request(request, to: member.number))
         }

@@ -30,11 +30,11 @@ extension Raft {
         // A leader that does not hear this node sends no view, so the last number would never be updated.
         if isAccepted, heartbeat.view == nil { faultToleranceHeard = 0 }
         // The leader's commit index is at most what it counts as durable here, so it applies only to a log that holds that much.
-        let isLevel = !isAccepted || heartbeat.view.map { check($0) } ?? true
-        if isAccepted, isLevel { advanceCommit(to: heartbeat.leaderCommit) }
+        let logMatches = !isAccepted || heartbeat.view.map { check($0) } ?? true
+        if isAccepted, logMatches { advanceCommit(to: heartbeat.leaderCommit) }
         let answer = HeartbeatResponse(
             round: heartbeat.round, isAccepted: isAccepted, hasSpace: storage != .full,
-            lastLog: isLevel ? nil : log.lastPosition)
+            lastLog: logMatches ? nil : log.lastPosition)
         reply(.heartbeat(answer), to: header, token: token)
     }
 

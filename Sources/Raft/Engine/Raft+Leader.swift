@@ -30,7 +30,7 @@ extension Raft {
         uncommittedBytes = 0
         transfer = nil
         quorumProof = nil
-        outpacedSince = nil
+        diskLaggingSince = nil
     }
 
     mutating func propose(_ payloads: [[UInt8]]) {
@@ -56,7 +56,7 @@ extension Raft {
         var matches: [LogIndex] = []
         matches.reserveCapacity(progress.count + 1)
         if isVoter { matches.append(persistedIndex) }
-        for place in progress.indices where !progress[place].isLearner { matches.append(progress[place].matchIndex) }
+        for slot in progress.indices where !progress[slot].isLearner { matches.append(progress[slot].matchIndex) }
         let index = Quorum.reached(matches)
         guard index > commitIndex, log.term(at: index) == currentTerm else { return }
         for committed in (commitIndex + 1)...index {
@@ -67,8 +67,8 @@ extension Raft {
     }
 
     mutating func noteAwaitedCommit(by instance: InstanceID) {
-        for place in progress.indices where progress[place].instance == instance {
-            progress[place].awaitedCommit = commitIndex
+        for slot in progress.indices where progress[slot].instance == instance {
+            progress[slot].awaitedCommit = commitIndex
         }
     }
 
@@ -76,40 +76,39 @@ extension Raft {
     /// LAN, a leader with uncommitted entries leaves that to the next commit.
     mutating func announceCommit(now: Instant) {
         guard roundTrips.isDistant || commitIndex == log.lastIndex else { return }
-        for place in progress.indices where progress[place].sentCommit < min(commitIndex, progress[place].nextIndex - 1)
-        {
-            guard progress[place].state == .replicate, progress[place].hasSpace else { continue }
-            let isAwaited: Bool = progress[place].awaitedCommit > progress[place].sentCommit
-            if progress[place].nextIndex <= log.lastIndex {
-                guard isAwaited, progress[place].nextAppend(settings, roundTrips) != .never else { continue }
+        for slot in progress.indices where progress[slot].sentCommit < min(commitIndex, progress[slot].nextIndex - 1) {
+            guard progress[slot].state == .replicate, progress[slot].hasSpace else { continue }
+            let isAwaited: Bool = progress[slot].awaitedCommit > progress[slot].sentCommit
+            if progress[slot].nextIndex <= log.lastIndex {
+                guard isAwaited, progress[slot].nextAppend(settings, roundTrips) != .never else { continue }
             }
             let due: Instant = isAwaited ? now : lastCommit.advanced(byMilliseconds: settings.commitNoticeMilliseconds)
-            if now >= due { sendEmptyAppend(at: place) } else { appendDeadline = min(appendDeadline, due) }
+            if now >= due { sendEmptyAppend(at: slot) } else { appendDeadline = min(appendDeadline, due) }
         }
     }
 
     /// Sends the commit index behind the entries that are on their way. The response tells whether those have arrived.
-    private mutating func sendEmptyAppend(at place: Int) {
-        let before: LogIndex = progress[place].nextIndex - 1
-        guard let member = member(progress[place].number), let term = log.term(at: before) else {
-            return progress[place].lose()
+    private mutating func sendEmptyAppend(at slot: Int) {
+        let before: LogIndex = progress[slot].nextIndex - 1
+        guard let member = member(progress[slot].number), let term = log.term(at: before) else {
+            return progress[slot].lose()
         }
         let previous: LogPosition = LogPosition(index: before, term: term)
         send(.appendEntries(AppendEntries(previous: previous, entries: [], leaderCommit: commitIndex)), to: member)
-        progress[place].sentCommit = min(commitIndex, before)
+        progress[slot].sentCommit = min(commitIndex, before)
     }
 
     // MARK: Replication
 
     mutating func replicate(now: Instant) {
-        for place in progress.indices where progress[place].instance != nil && !isVacantYet(progress[place].number) {
-            while progress[place].nextIndex <= log.lastIndex {
-                let due = progress[place].nextAppend(settings, roundTrips)
+        for slot in progress.indices where progress[slot].instance != nil && !isVacantYet(progress[slot].number) {
+            while progress[slot].nextIndex <= log.lastIndex {
+                let due = progress[slot].nextAppend(settings, roundTrips)
                 guard now >= due else {
                     appendDeadline = min(appendDeadline, due)
                     break
                 }
-                guard sendEntries(at: place, now: now) else { break }
+                guard sendEntries(at: slot, now: now) else { break }
             }
         }
     }
@@ -123,82 +122,82 @@ extension Raft {
 
     /// Sends the next entries to one follower.
     /// - Returns: false if they have to be read from disk first, or are compacted
-    private mutating func sendEntries(at place: Int, now: Instant) -> Bool {
-        let next = progress[place].nextIndex
+    private mutating func sendEntries(at slot: Int, now: Instant) -> Bool {
+        let next = progress[slot].nextIndex
         guard next > log.base.index else {
-            askForSnapshot(at: place)
+            askForSnapshot(at: slot)
             return false
         }
-        let isProbe: Bool = progress[place].state == .probe
+        let isProbe: Bool = progress[slot].state == .probe
         let limit: Int = min(settings.maxBytesPerAppend, isProbe ? settings.maxBytesPerProbe : .max)
         guard let entries = log.slice(from: next, through: log.lastIndex, maxBytes: limit) else {
-            progress[place].awaitRead()
-            ready.logReads.append(Ready.LogRead(member: progress[place].number, from: next))
+            progress[slot].awaitRead()
+            ready.logReads.append(Ready.LogRead(member: progress[slot].number, from: next))
             return false
         }
-        send(isProbe && entries[0].byteCount > settings.maxBytesPerProbe ? [] : entries, at: place, now: now)
+        send(isProbe && entries[0].byteCount > settings.maxBytesPerProbe ? [] : entries, at: slot, now: now)
         return true
     }
 
-    private mutating func send(_ entries: [LogEntry], at place: Int, now: Instant) {
-        let number = progress[place].number
+    private mutating func send(_ entries: [LogEntry], at slot: Int, now: Instant) {
+        let number = progress[slot].number
         guard let member = member(number) else { return }
-        let before = progress[place].nextIndex - 1
+        let before = progress[slot].nextIndex - 1
         guard let term = log.term(at: before) else {
             invariantFailure("nextIndex \(before + 1) outside the log")
         }
         let append = AppendEntries(
             previous: LogPosition(index: before, term: term), entries: entries, leaderCommit: commitIndex)
         send(.appendEntries(append), to: member)
-        progress[place].sentCommit = min(commitIndex, append.lastIndex)
-        progress[place].sent(through: append.lastIndex, bytes: entries.reduce(0) { $0 + $1.byteCount }, now: now)
+        progress[slot].sentCommit = min(commitIndex, append.lastIndex)
+        progress[slot].sent(through: append.lastIndex, bytes: entries.reduce(0) { $0 + $1.byteCount }, now: now)
     }
 
     mutating func sendEntriesRead(_ entries: [LogEntry], to member: Member.Number, now: Instant) {
-        guard isLeader, let place = progress.firstIndex(where: { $0.number == member }),
-            progress[place].state == .reading
+        guard isLeader, let slot = progress.firstIndex(where: { $0.number == member }),
+            progress[slot].state == .reading
         else { return }
-        progress[place].endRead()
+        progress[slot].endRead()
         // A read returns whole batches, which may be more than one message takes, and the disk may still hold entries that this log has
         // truncated.
-        let known = Array(entries.prefix(PeerCodec.maximumEntries).prefix { log.matches($0.position) })
-        guard let first = known.first, first.index == progress[place].nextIndex, first.index > log.base.index else {
+        let known = Array(entries.prefix(AppendEntries.maximumEntries).prefix { log.matches($0.position) })
+        guard let first = known.first, first.index == progress[slot].nextIndex, first.index > log.base.index else {
             // Reading again at once would give the same answer: the next heartbeat that is answered is soon enough.
-            progress[place].probe(from: progress[place].nextIndex)
-            return progress[place].pause()
+            progress[slot].probe(from: progress[slot].nextIndex)
+            return progress[slot].pause()
         }
-        send(known, at: place, now: now)
+        send(known, at: slot, now: now)
     }
 
     mutating func handleAppendEntriesResponse(_ response: AppendEntriesResponse, header: PeerHeader, now: Instant) {
-        guard header.term == currentTerm, let place = contact(header, now: now) else { return }
+        guard header.term == currentTerm, let slot = contact(header, now: now) else { return }
         switch response {
         case .matched(let index):
             // No follower can hold entries that its leader lacks: such an answer is a mistake and counts for nothing.
             guard index <= log.lastIndex else { return }
-            progress[place].matched(index, now: now)
-            leaveSnapshotState(at: place)
-            advanceCatchUp(at: place, now: now)
+            progress[slot].matched(index, now: now)
+            leaveSnapshotState(at: slot)
+            advanceCatchUp(at: slot, now: now)
         case .conflict(let rejected, let hint):
             // The answer to another probe, or older than what is known to match.
             let isStale =
-                rejected <= progress[place].matchIndex
-                || progress[place].state == .probe && rejected != progress[place].nextIndex - 1
-            guard !isStale, progress[place].state != .snapshot else { return }
+                rejected <= progress[slot].matchIndex
+                || progress[slot].state == .probe && rejected != progress[slot].nextIndex - 1
+            guard !isStale, progress[slot].state != .snapshot else { return }
             let agreement = log.lastPossibleAgreement(with: hint)
-            progress[place].probe(from: min(rejected, agreement.index + 1))
+            progress[slot].probe(from: min(rejected, agreement.index + 1))
         case .staleTerm: break
         case .noSpace:
-            progress[place].hasSpace = false
-            progress[place].lose()
+            progress[slot].hasSpace = false
+            progress[slot].lose()
         }
     }
 
     mutating func markUnreachable(_ member: Member.Number) {
         if transferTarget == member { giveUpTransfer() }
-        guard isLeader, let place = progress.firstIndex(where: { $0.number == member }) else { return }
-        progress[place].lose()
-        progress[place].pause()
+        guard isLeader, let slot = progress.firstIndex(where: { $0.number == member }) else { return }
+        progress[slot].lose()
+        progress[slot].pause()
     }
 
     // MARK: Heartbeats
@@ -209,15 +208,14 @@ extension Raft {
         guard hearsQuorum(within: silenceMilliseconds, now: now) else {
             return becomeFollower(term: currentTerm, leader: nil, now: now)
         }
-        if hangsAlone(now: now) { return stepDown(for: bestTransferee(now: now), now: now) }
+        if isOwnDiskStalled(now: now) { return stepDown(for: bestTransferee(now: now), now: now) }
         endRemovalNotices(now: now)
         // Entries are never resent behind themselves: on a slow link that would only add to the queue.
-        for place in progress.indices where progress[place].isStalled(now: now, afterMilliseconds: silenceMilliseconds)
-        {
-            progress[place].checked(now: now)
-            sendEmptyAppend(at: place)
+        for slot in progress.indices where progress[slot].isStalled(now: now, afterMilliseconds: silenceMilliseconds) {
+            progress[slot].checked(now: now)
+            sendEmptyAppend(at: slot)
         }
-        for place in progress.indices { advanceCatchUp(at: place, now: now) }
+        for slot in progress.indices { advanceCatchUp(at: slot, now: now) }
         promoteIfCaughtUp(now: now)
         broadcastHeartbeat(now: now)
     }
@@ -227,8 +225,8 @@ extension Raft {
         let round = readRounds.begin(isPartial: isPartial, now: now)
         noteRemovalNotices(round: round)
         let faultTolerance = faultTolerance(now: now)
-        for place in progress.indices where !isPartial || progress[place].fastRound == round - 1 {
-            let progress = progress[place]
+        for slot in progress.indices where !isPartial || progress[slot].fastRound == round - 1 {
+            let progress = progress[slot]
             guard let member = member(progress.number) else { continue }
             // A member that was silent may have been restarted, with an older program or an older disk. It first gets a plain heartbeat,
             // which commits nothing.
@@ -238,37 +236,37 @@ extension Raft {
                 : Heartbeat(
                     leaderCommit: min(commitIndex, progress.matchIndex), round: round,
                     view: view(of: progress, faultTolerance: faultTolerance))
-            self.progress[place].tell(commit: heartbeat.leaderCommit, round: round)
-            self.progress[place].sentCommit = max(progress.sentCommit, min(commitIndex, progress.matchIndex))
+            self.progress[slot].recordSentCommit(heartbeat.leaderCommit, round: round)
+            self.progress[slot].sentCommit = max(progress.sentCommit, min(commitIndex, progress.matchIndex))
             send(.heartbeat(heartbeat), to: member)
         }
         confirmReads()
     }
 
     mutating func handleHeartbeatResponse(_ response: HeartbeatResponse, header: PeerHeader, now: Instant) {
-        guard header.term == currentTerm, response.isAccepted, let place = contact(header, now: now) else { return }
-        progress[place].ackedRound = max(progress[place].ackedRound, response.round)
-        noteSpeed(at: place, round: response.round, now: now)
-        progress[place].hasSpace = response.hasSpace
-        progress[place].resume()
+        guard header.term == currentTerm, response.isAccepted, let slot = contact(header, now: now) else { return }
+        progress[slot].ackedRound = max(progress[slot].ackedRound, response.round)
+        noteSpeed(at: slot, round: response.round, now: now)
+        progress[slot].hasSpace = response.hasSpace
+        progress[slot].resume()
         if let lastLog = response.lastLog {
-            forgetMatch(at: place, lastLog: lastLog, round: response.round)
+            forgetMatch(at: slot, lastLog: lastLog, round: response.round)
         } else {
-            progress[place].obeyed(round: response.round)
+            progress[slot].acknowledgeCommit(round: response.round)
         }
         endRemovalNotices(now: now)
         confirmReads()
     }
 
     /// Notes that a member was heard.
-    /// - Returns: its place in `progress`; `nil` if this node does not lead or the sender is no member, and then the message counts for
+    /// - Returns: its slot in `progress`; `nil` if this node does not lead or the sender is no member, and then the message counts for
     ///   nothing
     private mutating func contact(_ header: PeerHeader, now: Instant) -> Int? {
-        guard isLeader, let place = progress.firstIndex(where: { $0.instance == header.sender.instance }) else {
+        guard isLeader, let slot = progress.firstIndex(where: { $0.instance == header.sender.instance }) else {
             return nil
         }
-        progress[place].lastContact = now
-        return place
+        progress[slot].lastContact = now
+        return slot
     }
 
     /// An upper bound for the voters that can still fail before the majority is lost; 0 without a leader. One that
@@ -284,8 +282,8 @@ extension Raft {
     /// True if this leader has not heard the member for ``silenceMilliseconds``, counted from its election at the earliest.
     @inline(__always)
     public func isSilent(_ member: Member.Number, now: Instant) -> Bool {
-        guard let place = progress.firstIndex(where: { $0.number == member }) else { return false }
-        return isSilent(progress[place], now: now)
+        guard let slot = progress.firstIndex(where: { $0.number == member }) else { return false }
+        return isSilent(progress[slot], now: now)
     }
 
     @inline(__always)

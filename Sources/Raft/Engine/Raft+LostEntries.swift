@@ -18,19 +18,19 @@ extension Raft {
     /// - Returns: true if the log holds what the leader counts, so that the leader's commit index means the same entries here
     mutating func check(_ view: LeaderView) -> Bool {
         if !committedHeard.isAtLeastAsUpToDate(as: view.committed) { committedHeard = view.committed }
-        if let wanted = levelIndex, commitIndex >= wanted { levelIndex = nil }
+        if let wanted = catchUpIndex, commitIndex >= wanted { catchUpIndex = nil }
         faultToleranceHeard = view.faultTolerance
         // Entries below the base are committed, so the leader holds the same.
         if view.match.index <= log.base.index || log.matches(view.match) { return true }
-        if levelIndex == nil {
+        if catchUpIndex == nil {
             ready.lostEntries.append((member: nil, LostEntries(lastLog: log.lastPosition, match: view.match)))
         }
-        levelIndex = max(levelIndex ?? 0, view.committed.index)
+        catchUpIndex = max(catchUpIndex ?? 0, view.committed.index)
         return false
     }
 
     /// True while this node lacks entries that the cluster relies on and that its disk has lost.
-    public var isMissingEntries: Bool { levelIndex.map { commitIndex < $0 } ?? false }
+    public var isMissingEntries: Bool { catchUpIndex.map { commitIndex < $0 } ?? false }
 
     /// The last entry known to be committed, when this node's log ends before it.
     public var missingCommitted: LogPosition? { holdsCommitted(log.lastPosition) ? nil : committedHeard }
@@ -53,13 +53,13 @@ extension Raft {
     }
 
     /// The member holds less than this leader had counted: it is counted anew from the end of its log. Committed entries stay committed.
-    mutating func forgetMatch(at place: Int, lastLog: LogPosition, round: UInt64) {
+    mutating func forgetMatch(at slot: Int, lastLog: LogPosition, round: UInt64) {
         // The answer to a heartbeat that was sent before the last loss was known tells nothing new.
-        guard round > progress[place].lossRound, progress[place].matchIndex > 0 else { return }
-        let index = progress[place].matchIndex
+        guard round > progress[slot].lossRound, progress[slot].matchIndex > 0 else { return }
+        let index = progress[slot].matchIndex
         ready.lostEntries.append(
-            (member: progress[place].number, LostEntries(lastLog: lastLog, match: position(at: index))))
-        progress[place].lost(
+            (member: progress[slot].number, LostEntries(lastLog: lastLog, match: position(at: index))))
+        progress[slot].lost(
             through: min(log.lastPossibleAgreement(with: lastLog).index, index), round: readRounds.current)
     }
 }

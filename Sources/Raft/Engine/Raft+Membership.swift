@@ -34,9 +34,9 @@ struct CatchUp: Sendable, Equatable {
 // The log says which learners are to be promoted, so any leader does it.
 extension Raft {
     /// Notes how far a learner has caught up.
-    mutating func advanceCatchUp(at place: Int, now: Instant) {
-        progress[place].catchUp.advance(
-            matchIndex: progress[place].matchIndex, lastIndex: log.lastIndex,
+    mutating func advanceCatchUp(at slot: Int, now: Instant) {
+        progress[slot].catchUp.advance(
+            matchIndex: progress[slot].matchIndex, lastIndex: log.lastIndex,
             limitMilliseconds: contactMilliseconds, now: now)
     }
 
@@ -102,11 +102,11 @@ extension Raft {
 
     /// Notes for which removed members this heartbeat round brings the news that their removal is committed.
     mutating func noteRemovalNotices(round: UInt64) {
-        for place in progress.indices {
-            guard let removalNotice = progress[place].removalNotice, removalNotice.round == nil,
-                min(commitIndex, progress[place].matchIndex) >= removalNotice.removalIndex
+        for slot in progress.indices {
+            guard let removalNotice = progress[slot].removalNotice, removalNotice.round == nil,
+                min(commitIndex, progress[slot].matchIndex) >= removalNotice.removalIndex
             else { continue }
-            progress[place].removalNotice?.round = round
+            progress[slot].removalNotice?.round = round
         }
     }
 

@@ -103,11 +103,11 @@ extension Raft {
         }
     }
 
-    mutating func noteSpeed(at place: Int, round: UInt64, now: Instant) {
-        guard round == readRounds.current, now < readRoundDue, !progress[place].isLearner, !hasFastMajority else {
+    mutating func noteSpeed(at slot: Int, round: UInt64, now: Instant) {
+        guard round == readRounds.current, now < readRoundDue, !progress[slot].isLearner, !hasFastMajority else {
             return
         }
-        progress[place].fastRound = round
+        progress[slot].fastRound = round
     }
 
     private var readRoundDue: Instant {
@@ -133,7 +133,7 @@ extension Raft {
     private var confirmedRound: UInt64 {
         var rounds: [UInt64] = []
         rounds.reserveCapacity(progress.count + 1)
-        for place in progress.indices where !progress[place].isLearner { rounds.append(progress[place].ackedRound) }
+        for slot in progress.indices where !progress[slot].isLearner { rounds.append(progress[slot].ackedRound) }
         if isVoter { rounds.append(readRounds.current) }
         return Quorum.reached(rounds)
     }

@@ -37,28 +37,28 @@ extension Raft {
 
     // MARK: Leader
 
-    mutating func askForSnapshot(at place: Int) {
-        progress[place].awaitSnapshot()
-        ready.snapshotsNeeded.append(progress[place].number)
+    mutating func askForSnapshot(at slot: Int) {
+        progress[slot].awaitSnapshot()
+        ready.snapshotsNeeded.append(progress[slot].number)
     }
 
     /// Resumes replication if the follower has reached the log without the snapshot.
-    mutating func leaveSnapshotState(at place: Int) {
-        guard progress[place].state == .snapshot, progress[place].matchIndex >= log.base.index else { return }
-        progress[place].probe(from: progress[place].matchIndex + 1)
+    mutating func leaveSnapshotState(at slot: Int) {
+        guard progress[slot].state == .snapshot, progress[slot].matchIndex >= log.base.index else { return }
+        progress[slot].probe(from: progress[slot].matchIndex + 1)
     }
 
     mutating func snapshotSent(to member: Member.Number, _ position: LogPosition, now: Instant) {
-        guard isLeader, let place = progress.firstIndex(where: { $0.number == member }) else { return }
+        guard isLeader, let slot = progress.firstIndex(where: { $0.number == member }) else { return }
         invariant(position.index <= commitIndex, "a snapshot at \(position) of what is not committed was sent")
-        progress[place].installed(position.index, now: now)
+        progress[slot].installed(position.index, now: now)
     }
 
     mutating func snapshotFailed(to member: Member.Number) {
-        guard isLeader, let place = progress.firstIndex(where: { $0.number == member }),
-            progress[place].state == .snapshot
+        guard isLeader, let slot = progress.firstIndex(where: { $0.number == member }),
+            progress[slot].state == .snapshot
         else { return }
-        progress[place].probe(from: progress[place].nextIndex)
-        progress[place].pause()
+        progress[slot].probe(from: progress[slot].nextIndex)
+        progress[slot].pause()
     }
 }

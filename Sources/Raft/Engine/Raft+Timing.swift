@@ -32,8 +32,8 @@ extension Raft {
         func graceEnd(after contact: Instant) -> Instant {
             min(now.advanced(byMilliseconds: 3 * timeout), contact.advanced(byMilliseconds: 5 * timeout))
         }
-        if let place = progress.firstIndex(where: { $0.instance == instance }) {
-            progress[place].graceEnd = graceEnd(after: progress[place].lastContact)
+        if let slot = progress.firstIndex(where: { $0.instance == instance }) {
+            progress[slot].graceEnd = graceEnd(after: progress[slot].lastContact)
         } else if role == .follower, leader?.instance == instance, let leaderContact {
             leaderGraceEnd = graceEnd(after: leaderContact)
         }

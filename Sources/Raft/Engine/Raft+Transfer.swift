@@ -68,11 +68,11 @@ extension Raft {
         stepDown(for: target, now: now)
     }
 
-    /// True if this leader's disk hangs, and those of a majority have been working for an election timeout.
-    mutating func hangsAlone(now: Instant) -> Bool {
+    /// True if this leader's disk hangs while the followers have been committing without it for an election timeout.
+    mutating func isOwnDiskStalled(now: Instant) -> Bool {
         let isCommitting = commitIndex == log.lastIndex || now.milliseconds(since: lastCommit) < silenceMilliseconds
-        outpacedSince = isCommitting && commitIndex > persistedIndex ? outpacedSince ?? now : nil
-        return storage == .hung && now.milliseconds(since: outpacedSince ?? now) >= silenceMilliseconds
+        diskLaggingSince = isCommitting && commitIndex > persistedIndex ? diskLaggingSince ?? now : nil
+        return storage == .hung && now.milliseconds(since: diskLaggingSince ?? now) >= silenceMilliseconds
     }
 
     /// Sends TimeoutNow once the target's log is this leader's.

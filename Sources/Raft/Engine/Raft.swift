@@ -61,8 +61,9 @@ public struct Raft: Sendable {
     var committedHeard = LogPosition.zero
     /// The last read index from a leader; see ``commitReadIndex()``.
     var readIndexHeard: LogPosition = .zero
-    /// The commit index at which this node has back the entries that its disk has lost; `nil` if it has lost none.
-    var levelIndex: LogIndex?
+    /// If the disk has lost entries, this is the commit index that the node must reach to have them all again.
+    /// It is `nil` if no entry is missing.
+    var catchUpIndex: LogIndex?
     /// The fault tolerance that the leader last gave.
     var faultToleranceHeard = 0
     /// The number of elections that this node may still start without waiting for an election timeout, after its leader's port has
@@ -81,8 +82,9 @@ public struct Raft: Sendable {
     var termStartIndex: LogIndex = 0
     /// The time at which this leader last advanced the commit index.
     var lastCommit: Instant = .zero
-    /// The time since which the others have been committing entries that this leader's disk lacks.
-    var outpacedSince: Instant?
+    /// The time since which the followers have been committing entries that this leader's own disk has not synced.
+    /// It is `nil` while the disk keeps up.
+    var diskLaggingSince: Instant?
     var readRounds = ReadRounds()
     var transfer: Transfer?
     /// The last term in which this node has told a transfer's target to start an election. It can do so at any time in
@@ -157,8 +159,8 @@ public struct Raft: Sendable {
     public mutating func step(_ event: Event, now: Instant) {
         switch event {
         case .tick: tick(now: now)
-        case .request(let request, let token): handlePeerRequest(request, token: token, now: now)
-        case .response(let response, let member): handlePeerResponse(response, from: member, now: now)
+        case .request(let request, let token): handleRequest(request, token: token, now: now)
+        case .response(let response, let member): handleResponse(response, from: member, now: now)
         case .unreachable(let member): markUnreachable(member)
         case .requestFailed(let member): if transferTarget == member { giveUpTransfer() }
         case .congested(let instance): noteCongestion(with: instance, now: now)
@@ -232,19 +234,16 @@ public struct Raft: Sendable {
         }
     }
 
-    private mutating func handlePeerRequest(_ request: PeerRequest, token: UInt64, now: Instant) {
+    private mutating func handleRequest(_ request: RaftRequest, token: UInt64, now: Instant) {
         switch request.body {
         case .requestVote(let vote): handleRequestVote(vote, header: request.header, token: token, now: now)
         case .appendEntries(let append): handleAppendEntries(append, header: request.header, token: token, now: now)
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend, .joinCheck, .withdraw:
-            invariantFailure("not a message of the engine: \(request.body)")
         }
     }
 
-    private mutating func handlePeerResponse(_ response: PeerResponse, from member: Member.Number, now: Instant) {
+    private mutating func handleResponse(_ response: RaftResponse, from member: Member.Number, now: Instant) {
         if case .refused(let refusal) = response.body {
             if refusal == .unbound { bindIfNew(member, response.header, now: now) }
             return
@@ -260,9 +259,6 @@ public struct Raft: Sendable {
         case .appendEntries(let append): handleAppendEntriesResponse(append, header: response.header, now: now)
         case .heartbeat(let heartbeat): handleHeartbeatResponse(heartbeat, header: response.header, now: now)
         case .refused, .timeoutNow: break
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .joinCheck, .affiliation:
-            invariantFailure("not a message of the engine: \(response.body)")
         }
     }
 
@@ -279,8 +275,8 @@ public struct Raft: Sendable {
         guard log.windowByteCount > min(settings.windowBytes, settings.replicatedWindowBytes) else { return }
         var index = min(commitIndex, persistedIndex)
         log.trim(through: index, toByteCount: settings.windowBytes)
-        for place in progress.indices where progress[place].isHeard(withinMilliseconds: silenceMilliseconds, now: now) {
-            index = min(index, progress[place].matchIndex)
+        for slot in progress.indices where progress[slot].isHeard(withinMilliseconds: silenceMilliseconds, now: now) {
+            index = min(index, progress[slot].matchIndex)
         }
         log.trim(through: index, toByteCount: settings.replicatedWindowBytes)
     }
@@ -291,24 +287,24 @@ public struct Raft: Sendable {
         PeerHeader(clusterID: clusterID, sender: identity, recipient: recipient, term: currentTerm)
     }
 
-    mutating func reply(_ body: PeerResponse.Body, to header: PeerHeader, token: UInt64) {
+    mutating func reply(_ body: RaftResponse.Body, to header: PeerHeader, token: UInt64) {
         ready.messages.append(.reply(response(body, to: header), token: token))
     }
 
-    public func response(_ body: PeerResponse.Body, to header: PeerHeader) -> PeerResponse {
-        PeerResponse(header: self.header(for: header.sender.instance), body: body)
+    func response(_ body: RaftResponse.Body, to header: PeerHeader) -> RaftResponse {
+        RaftResponse(header: self.header(for: header.sender.instance), body: body)
     }
 
-    mutating func send(_ body: PeerRequest.Body, to member: Member) {
-        let request = PeerRequest(header: header(for: member.instance ?? .none), body: body)
+    mutating func send(_ body: RaftRequest.Body, to member: Member) {
+        let request = RaftRequest(header: header(for: member.instance ?? .none), body: body)
         ready.messages.append(.request(request, to: member.number))
     }
 
     /// The reply to send now for one that waited for the disk: `staleTerm` instead of an AppendEntries response whose term is over.
     @inline(__always)
-    public func current(_ reply: PeerResponse) -> PeerResponse {
+    public func current(_ reply: RaftResponse) -> RaftResponse {
         guard reply.header.term < currentTerm, case .appendEntries = reply.body else { return reply }
-        return PeerResponse(header: header(for: reply.header.recipient), body: .appendEntries(.staleTerm))
+        return RaftResponse(header: header(for: reply.header.recipient), body: .appendEntries(.staleTerm))
     }
 }
 

@@ -46,6 +46,6 @@ public struct Ready: Sendable {
 
 /// A message on its way out.
 public enum Outbound: Sendable, Equatable {
-    case request(PeerRequest, to: Member.Number)
-    case reply(PeerResponse, token: UInt64)
+    case request(RaftRequest, to: Member.Number)
+    case reply(RaftResponse, token: UInt64)
 }

@@ -120,7 +120,7 @@ extension LogRecovery {
             throw corruption(
                 path(of: snapshot), 0, "the log was committed up to \(commitIndex), and is not the one that it ends")
         }
-        // The log goes as a whole: what its last batch is worth does not matter.
+        // The whole log is discarded, so its last batch needs no check.
         tornTail = nil
         commitIndex = position.index
     }

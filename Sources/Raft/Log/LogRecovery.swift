@@ -121,7 +121,7 @@ struct LogRecovery<Image: DirectoryImage> {
         }
     }
 
-    /// Goes on in `file`: what its header voids is forgotten.
+    /// Opens the next segment, and drops the entries that its header marks as truncated.
     private mutating func begin(_ file: File) throws(RecoveryFailure) {
         let header = file.header
         let last = log.lastPosition

@@ -66,34 +66,3 @@ public struct PeerResponse: Sendable, Equatable {
         case refused(Refusal)
     }
 }
-
-/// The fields with which every message between nodes begins.
-public struct PeerHeader: Sendable, Equatable {
-    /// `.none` while the sender belongs to no cluster.
-    public var clusterID: ClusterID
-    public var sender: Identity
-    /// The instance that the message is for; `.none` when the sender does not know it yet.
-    public var recipient: InstanceID
-    public var term: Term
-
-    public init(clusterID: ClusterID, sender: Identity, recipient: InstanceID, term: Term) {
-        self.clusterID = clusterID
-        self.sender = sender
-        self.recipient = recipient
-        self.term = term
-    }
-}
-
-/// The reason why a node has refused a message, whatever it asked.
-public enum Refusal: UInt8, Sendable, Equatable {
-    /// The sender belongs to another cluster.
-    case otherCluster = 1
-    /// The message is for another instance than the one that holds this address now.
-    case otherInstance = 2
-    /// The sender or the recipient is not bound to its place in the configuration yet: the leader must do that first.
-    case unbound = 3
-    /// The sender's id is bound to another instance: its directory was wiped.
-    case wiped = 4
-    /// The removal of the sender is committed. Only a ping gets this response: releases before 0.7 cannot read it.
-    case removed = 5
-}

@@ -3,6 +3,11 @@ public struct Member: Sendable, Equatable {
     /// The member's place in the configuration, never used twice in one cluster. Progress is kept by it.
     public typealias Number = UInt32
 
+    /// The longest node ID, in bytes of UTF-8.
+    public static let maximumNodeIDSize = 255
+    /// The longest address (`host:port`), in bytes of UTF-8. A DNS name has at most 253.
+    public static let maximumAddressSize = 512
+
     public let number: Number
     /// `nil` until a nameless peer has told its id.
     public var nodeID: String?

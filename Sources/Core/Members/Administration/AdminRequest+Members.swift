@@ -12,13 +12,13 @@ extension AdminRequest {
     }
 
     private static func flaw(_ nodeID: String) -> String? {
-        let limit = PeerCodec.maximumNodeIDSize
+        let limit = Member.maximumNodeIDSize
         guard (1...limit).contains(nodeID.utf8.count) else { return "a node id must have 1 to \(limit) bytes" }
         return nil
     }
 
     private static func flaw(ofAddress address: String) -> String? {
-        let limit = PeerCodec.maximumAddressSize
+        let limit = Member.maximumAddressSize
         guard (1...limit).contains(address.utf8.count) else { return "an address must have 1 to \(limit) bytes" }
         return nil
     }

@@ -31,7 +31,7 @@ struct JoinChain {
         switch result {
         case .failure, .starting: break
         case .response(let response):
-            guard case .joinCheck(let next?) = response.body, next.utf8.count <= PeerCodec.maximumAddressSize,
+            guard case .joinCheck(let next?) = response.body, next.utf8.count <= Member.maximumAddressSize,
                 visited.count < Configuration.maximumMembers
             else { break }
             let node = response.header

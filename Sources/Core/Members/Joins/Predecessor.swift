@@ -20,7 +20,7 @@ public struct Predecessor: Sendable, Equatable {
         // discarded: the same
         let members = try? ReplacedFile.contents(of: PeersFile.path, in: directory).map(PeersFile.decode)
         guard let format, let members, format.clusterID != .none, members.count > 1,
-            members.allSatisfy({ (1...PeerCodec.maximumAddressSize).contains($0.address.utf8.count) }),
+            members.allSatisfy({ (1...Member.maximumAddressSize).contains($0.address.utf8.count) }),
             let own = members.first(where: { $0.name == format.nodeID })
         else { return nil }
         nodeID = own.name

@@ -64,7 +64,7 @@ extension Replica {
     /// nothing.
     private static func void(_ message: Outbound) -> Outbound? {
         guard case .reply(let response, let token) = message else { return nil }
-        return .reply(PeerResponse(header: response.header, body: .appendEntries(.staleTerm)), token: token)
+        return .reply(RaftResponse(header: response.header, body: .appendEntries(.staleTerm)), token: token)
     }
 
     /// Ends the commands that this node appended as leader: the snapshot does not tell whether it contains them. A write with a request

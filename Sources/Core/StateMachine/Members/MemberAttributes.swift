@@ -63,11 +63,11 @@ extension MemberAttributes: ByteEncodable {
         instance = try reader.readRandomID()
         maxStateSize = try reader.readUInt64()
         maxValueSize = try reader.readUInt64()
-        nodeID = try reader.readLengthPrefixedString(maxCount: PeerCodec.maximumNodeIDSize)
+        nodeID = try reader.readLengthPrefixedString(maxCount: Member.maximumNodeIDSize)
         guard !nodeID.isEmpty else { throw .malformed("the node id of an announcement is empty") }
         let hasAddress = try reader.readFlag()
         clientAddress =
-            hasAddress ? try reader.readLengthPrefixedString(maxCount: PeerCodec.maximumAddressSize) : nil
+            hasAddress ? try reader.readLengthPrefixedString(maxCount: Member.maximumAddressSize) : nil
         version = try reader.readLengthPrefixedString(maxCount: MemberAttributes.maximumVersionCount)
         release = Release(version)
     }

@@ -41,7 +41,7 @@ extension MemberSettings: ByteEncodable {
         let count: UInt8 = try reader.readUInt8()
         guard count <= Self.maximumURLs else { throw .malformed("a member has \(count) client URLs") }
         var urls: [String] = []
-        for _ in 0..<count { urls.append(try reader.readLengthPrefixedString(maxCount: PeerCodec.maximumAddressSize)) }
+        for _ in 0..<count { urls.append(try reader.readLengthPrefixedString(maxCount: Member.maximumAddressSize)) }
         clientURLs = urls
     }
 }

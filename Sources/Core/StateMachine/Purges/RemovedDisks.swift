@@ -62,7 +62,7 @@ extension RemovedDisks {
 
     static func readIdentity(from reader: inout ByteReader) throws(ByteReader.Failure) -> Identity {
         let instance: InstanceID = try reader.readRandomID()
-        let nodeID: String = try reader.readLengthPrefixedString(maxCount: PeerCodec.maximumNodeIDSize)
+        let nodeID: String = try reader.readLengthPrefixedString(maxCount: Member.maximumNodeIDSize)
         return Identity(nodeID: nodeID, instance: instance)
     }
 }

@@ -65,8 +65,8 @@ struct PeerList {
         for element in try settings.list(.peers) {
             try add(element, nodeID: nodeID)
         }
-        guard peers.count < PeerCodec.maximumMembers else {
-            throw refusal("lists \(peers.count) peers: a cluster has at most \(PeerCodec.maximumMembers) members")
+        guard peers.count < Configuration.maximumMembers else {
+            throw refusal("lists \(peers.count) peers: a cluster has at most \(Configuration.maximumMembers) members")
         }
     }
 

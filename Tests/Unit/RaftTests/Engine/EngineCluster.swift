@@ -4,8 +4,8 @@ import Raft
 struct EngineCluster {
     struct Packet {
         enum Body {
-            case request(PeerRequest)
-            case response(PeerResponse)
+            case request(RaftRequest)
+            case response(RaftResponse)
         }
 
         /// Nodes, whatever number they have in a configuration.

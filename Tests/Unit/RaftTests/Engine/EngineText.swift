@@ -60,20 +60,17 @@ enum EngineText {
         return "\(packet.from)->\(packet.to) (term \(header.term)) \(content)"
     }
 
-    private static func describe(_ body: PeerRequest.Body) -> String {
+    private static func describe(_ body: RaftRequest.Body) -> String {
         switch body {
         case .requestVote(let vote): "\(vote.isPreVote ? "pre-vote" : "vote") last \(vote.lastLog)"
         case .appendEntries(let append):
             "append after \(append.previous) \(describe(append.entries)) commit \(append.leaderCommit)"
         case .heartbeat(let heartbeat): "heartbeat round \(heartbeat.round) commit \(heartbeat.leaderCommit)"
         case .timeoutNow: "TimeoutNow"
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend, .joinCheck, .withdraw:
-            "not of the engine"
         }
     }
 
-    private static func describe(_ body: PeerResponse.Body) -> String {
+    private static func describe(_ body: RaftResponse.Body) -> String {
         switch body {
         case .requestVote(let vote): "\(vote.isPreVote ? "pre-vote" : "vote") \(vote.isGranted ? "granted" : "refused")"
         case .appendEntries(.matched(let index)): "matched \(index)"
@@ -85,9 +82,6 @@ enum EngineText {
                 + (heartbeat.hasSpace ? "" : ", no space")
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .joinCheck, .affiliation:
-            "not of the engine"
         }
     }
 

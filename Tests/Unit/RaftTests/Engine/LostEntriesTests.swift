@@ -67,7 +67,7 @@ import Testing
         peer.wait(100)
         let round = peer.step(.tick).heartbeats.first?.heartbeat.round ?? 0
         let end = LogPosition(index: 1, term: 1)
-        let loss = PeerResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true, lastLog: end))
+        let loss = RaftResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true, lastLog: end))
         let ready = peer.answer(loss, by: 2, term: 1)
         #expect(ready.lostEntries.map(\.member) == [2])
         #expect(ready.lostEntries.map(\.1) == [LostEntries(lastLog: end, match: LogPosition(index: 3, term: 1))])

@@ -58,16 +58,16 @@ struct Peer {
     }
 
     /// Member `number` asks, in `term`. Returns the answer.
-    mutating func ask(_ body: PeerRequest.Body, by number: Member.Number, term: Term) -> PeerResponse? {
+    mutating func ask(_ body: RaftRequest.Body, by number: Member.Number, term: Term) -> RaftResponse? {
         ask(body, by: EngineNode.identity(number), term: term)
     }
 
     mutating func ask(
-        _ body: PeerRequest.Body, by sender: Identity, term: Term, recipient: InstanceID? = nil
-    ) -> PeerResponse? {
+        _ body: RaftRequest.Body, by sender: Identity, term: Term, recipient: InstanceID? = nil
+    ) -> RaftResponse? {
         let header = PeerHeader(
             clusterID: Self.clusterID, sender: sender, recipient: recipient ?? raft.identity.instance, term: term)
-        let ready = step(.request(PeerRequest(header: header, body: body), token: 1))
+        let ready = step(.request(RaftRequest(header: header, body: body), token: 1))
         for case .reply(let reply, _) in ready.messages + ready.messagesAfterEntries { return reply }
         return nil
     }
@@ -75,13 +75,13 @@ struct Peer {
     /// Member `number` answers, in `term`; `as` another instance if told so.
     @discardableResult
     mutating func answer(
-        _ body: PeerResponse.Body, by number: Member.Number, term: Term, as instance: Identity? = nil
+        _ body: RaftResponse.Body, by number: Member.Number, term: Term, as instance: Identity? = nil
     ) -> Ready {
         let header = PeerHeader(
             clusterID: Self.clusterID, sender: instance ?? EngineNode.identity(number),
             recipient: raft.identity.instance,
             term: term)
-        return step(.response(PeerResponse(header: header, body: body), from: number))
+        return step(.response(RaftResponse(header: header, body: body), from: number))
     }
 
     // MARK: Common courses
@@ -154,7 +154,7 @@ extension Ready {
     }
 
     /// The requests that leave, by recipient.
-    var requests: [(to: Member.Number, request: PeerRequest)] {
+    var requests: [(to: Member.Number, request: RaftRequest)] {
         messages.compactMap { message in
             guard case .request(let request, let recipient) = message else { return nil }
             return (recipient, request)

@@ -275,7 +275,7 @@ import Testing
     func preVoteMajority() {
         var peer = Peer(size: 5)
         peer.timeOut()
-        let granted = PeerResponse.Body.requestVote(RequestVoteResponse(isPreVote: true, isGranted: true))
+        let granted = RaftResponse.Body.requestVote(RequestVoteResponse(isPreVote: true, isGranted: true))
         peer.answer(granted, by: 2, term: 0)
         peer.answer(granted, by: 2, term: 0)
         #expect(peer.raft.role == .preCandidate)

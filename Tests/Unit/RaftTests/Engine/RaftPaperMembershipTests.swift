@@ -40,7 +40,7 @@ import Testing
     private func refusal(by identity: Identity, of cluster: ClusterID, _ peer: inout Peer) -> Ready {
         let header = PeerHeader(
             clusterID: cluster, sender: identity, recipient: peer.raft.identity.instance, term: peer.raft.currentTerm)
-        return peer.step(.response(PeerResponse(header: header, body: .refused(.unbound)), from: 4))
+        return peer.step(.response(RaftResponse(header: header, body: .refused(.unbound)), from: 4))
     }
 
     @Test("The place of a lost disk is for an empty one, which gets nothing of the log before its binding is committed")

@@ -94,10 +94,10 @@ import Testing
         let round = peer.step(.read(id: 1)).heartbeats.first?.heartbeat.round ?? 0
         #expect(answerRound(round, by: 2, &peer, term: 1).reads.isEmpty)
         #expect(answerRound(round, by: 4, &peer).reads.isEmpty)
-        let accepted = PeerResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true))
+        let accepted = RaftResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true))
         let foreign = Identity(nodeID: "n3", instance: InstanceID(high: 99, low: 99))
         #expect(peer.answer(accepted, by: 3, term: peer.raft.currentTerm, as: foreign).reads.isEmpty)
-        let rejected = PeerResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: false))
+        let rejected = RaftResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: false))
         #expect(peer.answer(rejected, by: 3, term: peer.raft.currentTerm).reads.isEmpty)
         #expect(answerRound(round, by: 2, &peer).reads.map(\.id) == [1])
     }

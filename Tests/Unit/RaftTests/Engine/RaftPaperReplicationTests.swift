@@ -52,7 +52,7 @@ import Testing
         var peer = settledLeader()
         peer.step(.propose([Array("x".utf8)]))
         peer.step(.unreachable(3))
-        let response = PeerResponse.Body.heartbeat(HeartbeatResponse(round: 1, isAccepted: true))
+        let response = RaftResponse.Body.heartbeat(HeartbeatResponse(round: 1, isAccepted: true))
         let ready = peer.answer(response, by: 3, term: 1)
         #expect(ready.appends.map(\.to) == [3])
         #expect(ready.appends.first?.append.entries.map(\.index) == [2])
@@ -87,7 +87,7 @@ import Testing
             previous: LogPosition(index: 1, term: 1), entries: [Peer.entry(2, 2), Peer.entry(3, 3)], leaderCommit: 0)
         let header = PeerHeader(
             clusterID: Peer.clusterID, sender: EngineNode.identity(2), recipient: peer.raft.identity.instance, term: 3)
-        let ready = peer.step(.request(PeerRequest(header: header, body: .appendEntries(append)), token: 4))
+        let ready = peer.step(.request(RaftRequest(header: header, body: .appendEntries(append)), token: 4))
         #expect(ready.truncateAfter == LogPosition(index: 2, term: 2))
         #expect(ready.entries == [Peer.entry(3, 3)])
         #expect(ready.messages.isEmpty)
@@ -305,7 +305,7 @@ import Testing
         peer.acknowledge(3, by: 2)
         let conflict = AppendEntriesResponse.conflict(rejected: 2, hint: .zero)
         #expect(peer.answer(.appendEntries(conflict), by: 3, term: 2).logReads.map(\.from) == [1])
-        let isHeard = PeerResponse.Body.heartbeat(HeartbeatResponse(round: 1, isAccepted: true))
+        let isHeard = RaftResponse.Body.heartbeat(HeartbeatResponse(round: 1, isAccepted: true))
         #expect(peer.step(.entriesRead([], for: 3)).logReads.isEmpty)
         #expect(peer.answer(isHeard, by: 3, term: 2).logReads.map(\.from) == [1])
         // The disk may hold more than the log, of a leader that is gone.
@@ -318,14 +318,14 @@ import Testing
     func sendsNoMoreThanAMessageTakes() {
         var settings = EngineScript.defaultSettings
         settings.windowBytes = 0
-        let terms = Array(repeating: 1 as Term, count: PeerCodec.maximumEntries + 10)
+        let terms = Array(repeating: 1 as Term, count: AppendEntries.maximumEntries + 10)
         var peer = Peer(terms: terms, settings: settings)
         peer.becomeLeader()
         peer.acknowledge(LogIndex(terms.count) + 1, by: 2)
         let conflict = AppendEntriesResponse.conflict(rejected: LogIndex(terms.count), hint: .zero)
         peer.answer(.appendEntries(conflict), by: 3, term: 2)
         let ready = peer.step(.entriesRead(terms.indices.map { Peer.entry(LogIndex($0 + 1), 1) }, for: 3))
-        #expect(ready.appends.map(\.append.entries.count) == [PeerCodec.maximumEntries])
+        #expect(ready.appends.map(\.append.entries.count) == [AppendEntries.maximumEntries])
     }
 
     @Test("A conflict about an index that nobody asked for counts for nothing, whatever the index")
@@ -392,7 +392,7 @@ import Testing
     @Test("A message for another instance, or for nobody in particular, is refused and changes nothing")
     func refusesOthersMessages() {
         var peer = Peer(currentTerm: 1)
-        let vote = PeerRequest.Body.requestVote(RequestVote(lastLog: .zero, isPreVote: false))
+        let vote = RaftRequest.Body.requestVote(RequestVote(lastLog: .zero, isPreVote: false))
         let other = peer.ask(vote, by: EngineNode.identity(2), term: 5, recipient: InstanceID(high: 99, low: 99))
         #expect(other?.body == .refused(.otherInstance))
         let nobody = peer.ask(vote, by: EngineNode.identity(2), term: 5, recipient: InstanceID.none)

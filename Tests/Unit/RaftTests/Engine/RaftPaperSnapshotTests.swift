@@ -109,7 +109,7 @@ import Testing
         let append = AppendEntries(previous: .zero, entries: [Peer.entry(1, 1)], leaderCommit: 0)
         let header = PeerHeader(
             clusterID: Peer.clusterID, sender: EngineNode.identity(2), recipient: peer.raft.identity.instance, term: 2)
-        peer.raft.step(.request(PeerRequest(header: header, body: .appendEntries(append)), token: 1), now: peer.now)
+        peer.raft.step(.request(RaftRequest(header: header, body: .appendEntries(append)), token: 1), now: peer.now)
         let ready = peer.step(snapshotInstalled(4, 2))
         #expect(ready.entries.isEmpty)
         #expect(peer.raft.log.lastIndex == 4)

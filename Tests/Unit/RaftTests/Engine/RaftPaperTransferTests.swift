@@ -96,7 +96,7 @@ import Testing
         peer.step(.transfer(to: 3))
         let round = peer.step(.read(id: 1)).heartbeats.first?.heartbeat.round ?? 0
         #expect(answerHeartbeat(3, &peer).reads.isEmpty)
-        let answer = PeerResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true))
+        let answer = RaftResponse.Body.heartbeat(HeartbeatResponse(round: round, isAccepted: true))
         #expect(peer.answer(answer, by: 2, term: 1).reads.isEmpty)
         #expect(!peer.raft.canReconfigure)
         #expect(peer.step(.read(id: 2)).heartbeats.isEmpty)
@@ -137,7 +137,7 @@ import Testing
         peer.append(term: 1)
         let header = PeerHeader(
             clusterID: Peer.clusterID, sender: EngineNode.identity(2), recipient: peer.raft.identity.instance, term: 1)
-        let ready = peer.step(.request(PeerRequest(header: header, body: .timeoutNow), token: 1))
+        let ready = peer.step(.request(RaftRequest(header: header, body: .timeoutNow), token: 1))
         #expect(ready.voteRequests.map(\.to) == [2, 3])
         #expect(ready.voteRequests.allSatisfy { $0.vote.isTransfer && !$0.vote.isPreVote && $0.term == 2 })
     }

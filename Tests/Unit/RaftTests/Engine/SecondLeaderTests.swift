@@ -7,7 +7,7 @@ import Testing
 @Suite struct SecondLeaderTests {
     private static let outsider = Identity(nodeID: "outsider", instance: InstanceID(high: 99, low: 9))
 
-    private static let claims: [PeerRequest.Body] = [
+    private static let claims: [RaftRequest.Body] = [
         .heartbeat(Heartbeat(leaderCommit: 1_000, round: 1)),
         .appendEntries(
             AppendEntries(previous: .zero, entries: [Peer.entry(1, 1), Peer.entry(2, 1)], leaderCommit: 2)),
@@ -15,7 +15,7 @@ import Testing
     ]
 
     @Test("A leader goes on to lead", arguments: claims)
-    func leaderStays(claim: PeerRequest.Body) {
+    func leaderStays(claim: RaftRequest.Body) {
         var peer = Peer()
         peer.becomeLeader(by: [2, 3])
         let log = peer.raft.log.lastPosition
@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test("A follower goes on to follow whom it follows", arguments: claims)
-    func followerStays(claim: PeerRequest.Body) {
+    func followerStays(claim: RaftRequest.Body) {
         var peer = Peer()
         peer.append([Peer.entry(1, 1)], commit: 1, by: 2, term: 1)
         for sender in [Self.outsider, EngineNode.identity(3)] {
@@ -53,7 +53,7 @@ import Testing
         #expect(peer.raft.isLeader)
     }
 
-    private static func isAccepted(_ answer: PeerResponse.Body) -> Bool {
+    private static func isAccepted(_ answer: RaftResponse.Body) -> Bool {
         switch answer {
         case .heartbeat(let heartbeat): heartbeat.isAccepted
         case .appendEntries(let append): append != .staleTerm
