@@ -42,33 +42,48 @@ let package = Package(
         .target(
             name: "Bytes", dependencies: ["CISAL", "CUTF8Proc", deque], path: "Sources/Core/Bytes", swiftSettings: pure),
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
+        .target(
+            name: "DataFiles", dependencies: ["Bytes", "Raft"], path: "Sources/Core/DataFiles", swiftSettings: pure),
+        .target(
+            name: "PeerProtocol", dependencies: ["Bytes", "Raft", "DataFiles"], path: "Sources/Core/PeerProtocol",
+            swiftSettings: pure),
+        .target(
+            name: "Formation", dependencies: ["Bytes", "Raft", "PeerProtocol"], path: "Sources/Core/Formation",
+            swiftSettings: pure),
         .target(name: "Etcd", dependencies: ["Bytes"], path: "Sources/Core/Etcd", swiftSettings: pure),
         .target(
-            name: "StateMachine", dependencies: ["Bytes", "Raft", "Etcd"], path: "Sources/Core/StateMachine",
+            name: "StateMachine", dependencies: ["Bytes", "Raft", "DataFiles", "Etcd"],
+            path: "Sources/Core/StateMachine",
             swiftSettings: pure),
         .target(
-            name: "ReplicaTypes", dependencies: ["Raft", "Etcd", "StateMachine"], path: "Sources/Core/ReplicaTypes",
+            name: "ReplicaTypes", dependencies: ["Raft", "DataFiles", "Etcd", "StateMachine"],
+            path: "Sources/Core/ReplicaTypes",
             swiftSettings: pure),
         .target(
-            name: "Diagnostics", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Diagnostics",
+            name: "Diagnostics", dependencies: ["Bytes", "Raft", "DataFiles", "StateMachine"],
+            path: "Sources/Core/Diagnostics",
             swiftSettings: pure),
         .target(
-            name: "Chunks", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
+            name: "Chunks",
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "StateMachine", "ReplicaTypes", "Diagnostics",
+            ],
             path: "Sources/Core/Chunks", swiftSettings: pure),
         .target(
             name: "Compaction", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Compaction",
             swiftSettings: pure),
         .target(
-            name: "Links", dependencies: ["Bytes", "Raft", "StateMachine"], path: "Sources/Core/Links",
+            name: "Links", dependencies: ["Bytes", "Raft", "PeerProtocol", "StateMachine"], path: "Sources/Core/Links",
             swiftSettings: pure),
         .target(
-            name: "Members", dependencies: ["Bytes", "Raft", "Diagnostics"], path: "Sources/Core/Members",
+            name: "Members", dependencies: ["Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Diagnostics"],
+            path: "Sources/Core/Members",
             swiftSettings: pure),
         .target(
             name: "Replica",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
-                "Members", heap,
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
+                "Diagnostics", "Chunks", "Compaction", "Links", "Members", heap,
             ], path: "Sources/Core/Replica",
             swiftSettings: pure),
 
@@ -78,14 +93,19 @@ let package = Package(
         .target(name: "Page", path: "Sources/Protocols/Page", exclude: ["html", "scripts", "styles"]),
         .target(
             name: "API",
-            dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page"],
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics",
+                "HTTP", "Page",
+            ],
             path: "Sources/Protocols/API", swiftSettings: pure),
         .target(
-            name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "HTTP", "API"],
+            name: "MCP", dependencies: ["Bytes", "Raft", "DataFiles", "StateMachine", "ReplicaTypes", "HTTP", "API"],
             path: "Sources/Protocols/MCP", swiftSettings: pure),
         .target(
             name: "EtcdAPI",
-            dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API"],
+            dependencies: [
+                "Bytes", "Raft", "PeerProtocol", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API",
+            ],
             path: "Sources/Protocols/EtcdAPI", swiftSettings: pure),
 
         // MARK: I/O: the event loop, sockets, files and the C libraries
@@ -109,22 +129,25 @@ let package = Package(
             name: "Transport", dependencies: ["Bytes", "HTTP", "TLS", "HTTP2", "Reactor"], path: "Sources/IO/Transport",
             swiftSettings: optimized),
         .target(
-            name: "Storage", dependencies: ["Bytes", "Raft", "StateMachine", "CLinux"], path: "Sources/IO/Storage",
+            name: "Storage", dependencies: ["Bytes", "Raft", "DataFiles", "StateMachine", "CLinux"],
+            path: "Sources/IO/Storage",
             swiftSettings: optimized),
         .target(
             name: "Startup",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "Diagnostics", "Chunks", "Links", "Members", "Replica", "HTTP",
-                "Console", "TLS", "Reactor", "Storage", argumentParser, logging,
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "Diagnostics",
+                "Chunks", "Links", "Members", "Replica", "HTTP", "Console", "TLS", "Reactor", "Storage", argumentParser,
+                logging,
             ], path: "Sources/IO/Startup", swiftSettings: optimized),
 
         // MARK: Formats: backups, exports and etcd's files, for raftctl
 
         .target(
-            name: "Replay", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], path: "Sources/Formats/Replay",
+            name: "Replay", dependencies: ["Bytes", "Raft", "DataFiles", "Etcd", "StateMachine"],
+            path: "Sources/Formats/Replay",
             swiftSettings: pure),
         .target(
-            name: "Backups", dependencies: ["Bytes", "Raft", "StateMachine", "TLS", "Replay"],
+            name: "Backups", dependencies: ["Bytes", "Raft", "DataFiles", "StateMachine", "TLS", "Replay"],
             path: "Sources/Formats/Backups", swiftSettings: pure),
         .target(
             name: "Export", dependencies: ["Bytes", "Raft", "StateMachine", "HTTP", "TLS", "Replay"],
@@ -138,9 +161,9 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
-                "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI", "Console", "TLS", "HTTP2", "Reactor",
-                "Transport", "Storage", "Startup", logging,
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
+                "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI",
+                "Console", "TLS", "HTTP2", "Reactor", "Transport", "Storage", "Startup", logging,
             ], swiftSettings: optimized),
         .executableTarget(
             name: "raftd", dependencies: ["Node"], path: "Sources/Programs/raftd", swiftSettings: optimized),
@@ -150,8 +173,9 @@ let package = Package(
         .executableTarget(
             name: "raftctl",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "HTTP", "Console", "TLS", "Reactor", "Transport", "Storage",
-                "Startup", "Replay", "Backups", "Export", "EtcdImport", "Load", argumentParser,
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Etcd", "StateMachine", "HTTP", "Console", "TLS",
+                "Reactor", "Transport", "Storage", "Startup", "Replay", "Backups", "Export", "EtcdImport", "Load",
+                argumentParser,
             ], path: "Sources/Programs/raftctl", swiftSettings: optimized),
 
         // MARK: The simulator and the fuzzer, which are not shipped
@@ -160,8 +184,9 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
-                "Members", "Replica", "HTTP", "API", "EtcdAPI", "History",
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
+                "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "EtcdAPI",
+                "History",
             ],
             path: "Tests/Simulator/Simulation", swiftSettings: pure),
         .executableTarget(
@@ -170,8 +195,8 @@ let package = Package(
         .target(
             name: "Fuzzing",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Replica", "HTTP", "API", "MCP", "TLS",
-                "HTTP2", "EtcdImport", "Simulation",
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Etcd", "StateMachine", "ReplicaTypes", "Replica", "HTTP",
+                "API", "MCP", "TLS", "HTTP2", "EtcdImport", "Simulation",
             ], path: "Tests/Fuzz/Targets", swiftSettings: optimized),
         .executableTarget(
             name: "raftfuzz", dependencies: ["Console", "Fuzzing"], path: "Tests/Fuzz/Program", swiftSettings: optimized
@@ -196,24 +221,30 @@ let package = Package(
             name: "HistoryTests", dependencies: ["Bytes", "History", "Tiers"], path: "Tests/Unit/HistoryTests",
             exclude: ["Histories"], swiftSettings: features),
         .testTarget(
-            name: "RaftTests", dependencies: ["Bytes", "Raft", "Tiers"], path: "Tests/Unit/RaftTests",
+            name: "RaftTests", dependencies: ["Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Tiers"],
+            path: "Tests/Unit/RaftTests",
             exclude: ["Scripts"], swiftSettings: features),
         .testTarget(
-            name: "StateMachineTests", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "Tiers"],
+            name: "StateMachineTests", dependencies: ["Bytes", "Raft", "DataFiles", "Etcd", "StateMachine", "Tiers"],
             path: "Tests/Unit/StateMachineTests", swiftSettings: features),
         .testTarget(
             name: "ChunksTests",
-            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Tiers"],
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks",
+                "Tiers",
+            ],
             path: "Tests/Unit/ChunksTests", swiftSettings: features),
         .testTarget(
             name: "ReplicaTests",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Compaction", "Links",
-                "Members", "Replica", "API", "Simulation", "Tiers",
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
+                "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "API", "Simulation", "Tiers",
             ], path: "Tests/Unit/ReplicaTests", swiftSettings: features),
         .testTarget(
             name: "SimulationTests",
-            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Replica", "Simulation", "Tiers"],
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "StateMachine", "ReplicaTypes", "Replica", "Simulation", "Tiers",
+            ],
             path: "Tests/Unit/SimulationTests", swiftSettings: features),
         .testTarget(
             name: "MCPTests",
@@ -224,8 +255,8 @@ let package = Package(
         .testTarget(
             name: "EtcdTests",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica", "HTTP", "API",
-                "EtcdAPI", "HTTP2", "Tiers",
+                "Bytes", "Raft", "PeerProtocol", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica",
+                "HTTP", "API", "EtcdAPI", "HTTP2", "Tiers",
             ], path: "Tests/Unit/EtcdTests", swiftSettings: features),
         .testTarget(
             name: "HTTPTests", dependencies: ["Bytes", "HTTP", "Tiers"], path: "Tests/Unit/HTTPTests",
@@ -233,8 +264,8 @@ let package = Package(
         .testTarget(
             name: "APITests",
             dependencies: [
-                "Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica", "HTTP", "API", "Replay",
-                "Export", "Tiers", "Requests",
+                "Bytes", "Raft", "PeerProtocol", "StateMachine", "ReplicaTypes", "Diagnostics", "Replica", "HTTP",
+                "API", "Replay", "Export", "Tiers", "Requests",
             ], path: "Tests/Unit/APITests", swiftSettings: features),
         .testTarget(
             name: "ConsoleTests", dependencies: ["Console"], path: "Tests/Unit/ConsoleTests", swiftSettings: features),
@@ -250,22 +281,24 @@ let package = Package(
         .testTarget(
             name: "StartupTests",
             dependencies: [
-                "Raft", "StateMachine", "Members", "Replica", "HTTP", "TLS", "Reactor", "Storage", "Startup", "Tiers",
-                "Fixtures",
+                "Raft", "DataFiles", "PeerProtocol", "Formation", "StateMachine", "Members", "Replica", "HTTP", "TLS",
+                "Reactor", "Storage", "Startup", "Tiers", "Fixtures",
             ], path: "Tests/Unit/StartupTests", swiftSettings: features),
         .testTarget(
             name: "NodeTests",
             dependencies: [
-                "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Members", "Replica", "HTTP",
-                "API", "MCP", "EtcdAPI", "TLS", "Reactor", "Transport", "Storage", "Startup", "Node", "Tiers",
-                "Requests", "Fixtures",
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics",
+                "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI", "TLS", "Reactor", "Transport", "Storage",
+                "Startup", "Node", "Tiers", "Requests", "Fixtures",
             ], path: "Tests/Unit/NodeTests", swiftSettings: features),
         .testTarget(
             name: "RaftctlTests", dependencies: ["Bytes", "HTTP", "TLS", "Reactor", "Transport", "raftctl", "Tiers"],
             path: "Tests/Unit/RaftctlTests", swiftSettings: features),
         .testTarget(
             name: "BackupsTests",
-            dependencies: ["Bytes", "Raft", "StateMachine", "TLS", "Replay", "Backups", "Export", "Tiers"],
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "StateMachine", "TLS", "Replay", "Backups", "Export", "Tiers",
+            ],
             path: "Tests/Unit/BackupsTests", swiftSettings: features),
         .testTarget(
             name: "EtcdImportTests", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine", "EtcdImport", "Tiers"],

@@ -1,4 +1,4 @@
-public import Raft
+public import DataFiles
 
 // The problems of a node that withholds its own cluster from its clients.
 extension Trouble {

@@ -1,4 +1,4 @@
-import Raft
+import DataFiles
 
 extension Trouble {
     /// A member has lost its disk and formed a second cluster, to which this node belongs.

@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 /// A node's measurements of its link to one member.

@@ -1,4 +1,5 @@
 import Bytes
+public import PeerProtocol
 public import Raft
 
 /// A node's links to the other members, and the time limits that follow from them:

@@ -1,4 +1,5 @@
 import Bytes
+import PeerProtocol
 public import Raft
 
 /// Decides when a leader gives way: it does not serve a majority, and another voter has shown that it could.

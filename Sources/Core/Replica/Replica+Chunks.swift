@@ -1,6 +1,7 @@
 import Chunks
 public import Diagnostics
 import Links
+import PeerProtocol
 public import Raft
 import ReplicaTypes
 import StateMachine

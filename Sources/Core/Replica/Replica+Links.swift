@@ -2,6 +2,7 @@ import Chunks
 import Diagnostics
 public import Links
 import Members
+import PeerProtocol
 public import Raft
 import StateMachine
 

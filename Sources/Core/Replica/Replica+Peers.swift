@@ -2,6 +2,7 @@ import Chunks
 import Diagnostics
 import Links
 import Members
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

@@ -4,6 +4,7 @@ import Compaction
 import Diagnostics
 import Links
 import Members
+import PeerProtocol
 public import Raft
 public import StateMachine
 

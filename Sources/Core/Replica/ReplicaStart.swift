@@ -1,6 +1,8 @@
 import Bytes
 import Chunks
 import Compaction
+import DataFiles
+public import Formation
 public import Raft
 public import StateMachine
 

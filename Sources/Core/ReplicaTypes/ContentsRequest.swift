@@ -1,4 +1,4 @@
-public import Raft
+public import DataFiles
 public import StateMachine
 
 /// A request that moves the bytes of a heap.

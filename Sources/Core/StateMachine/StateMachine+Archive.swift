@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 
 // Entries of session logs on disk: docs/internals/heaps.md#archiving.

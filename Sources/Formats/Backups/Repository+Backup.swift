@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 import StateMachine
 
 /// Calls `body` with the verified bytes of each chunk, in order; `nil` for one that the cluster has lost.

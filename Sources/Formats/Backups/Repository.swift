@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 public import StateMachine
 import TLS
 

@@ -1,4 +1,5 @@
 import Bytes
+public import DataFiles
 import Etcd
 public import Raft
 public import StateMachine

@@ -1,5 +1,6 @@
+public import DataFiles
 import Glibc
-public import Raft
+import Raft
 
 /// A folder of chunk files that no node runs on: that of a backup, or `contents/` of a directory in the making.
 public struct ChunkFolder {

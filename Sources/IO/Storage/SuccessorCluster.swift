@@ -1,5 +1,6 @@
 import Bytes
 import CLinux
+import DataFiles
 import Glibc
 public import Raft
 public import StateMachine

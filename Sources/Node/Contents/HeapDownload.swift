@@ -1,4 +1,5 @@
 import API
+import DataFiles
 import HTTP
 import Raft
 import ReplicaTypes

@@ -1,7 +1,7 @@
 import API
 import Bytes
+import DataFiles
 import HTTP
-import Raft
 import Reactor
 import ReplicaTypes
 import TLS

@@ -2,6 +2,7 @@ import API
 import Bytes
 import Chunks
 import Console
+import DataFiles
 import Glibc
 import HTTP
 import Logging

@@ -1,3 +1,5 @@
+import DataFiles
+import Formation
 import Logging
 import Raft
 import Reactor

@@ -2,6 +2,7 @@ import API
 import Diagnostics
 import HTTP
 import MCP
+import PeerProtocol
 import Raft
 public import ReplicaTypes
 import StateMachine

@@ -7,6 +7,7 @@ import HTTP
 import Logging
 import MCP
 import Members
+import PeerProtocol
 import Raft
 import Reactor
 import Replica

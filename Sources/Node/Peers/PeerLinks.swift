@@ -4,6 +4,7 @@ import HTTP
 import Links
 import MCP
 import Members
+import PeerProtocol
 import Raft
 import Reactor
 import Replica

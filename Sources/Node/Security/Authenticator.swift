@@ -1,5 +1,6 @@
 import API
 import HTTP
+import PeerProtocol
 import Raft
 import Reactor
 import StateMachine

@@ -4,6 +4,7 @@ import EtcdAPI
 import HTTP
 import MCP
 import Members
+import PeerProtocol
 import Raft
 import Reactor
 import ReplicaTypes

@@ -1,6 +1,7 @@
 import Bytes
 public import HTTP
-public import Raft
+public import PeerProtocol
+import Raft
 
 /// The operators' requests `/raft/join`, `/raft/leave`, `/raft/replace` and `/raft/transfer`.
 public enum Administration {

@@ -1,5 +1,5 @@
 public import HTTP
-public import Raft
+public import PeerProtocol
 
 /// The paths of the cluster port for messages between nodes (docs/internals/protocol.md).
 public enum PeerPath: String, CaseIterable, Sendable {

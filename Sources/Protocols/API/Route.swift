@@ -1,7 +1,7 @@
 import Bytes
 public import Diagnostics
 public import HTTP
-public import Raft
+public import PeerProtocol
 
 /// An operation of the HTTP API: its path, its methods, and how its requests are handled. A class, since each request looks at several.
 public final class Route: Sendable {

@@ -1,6 +1,6 @@
-public import StateMachine
 public import HTTP
-import Raft
+import PeerProtocol
+public import StateMachine
 
 /// The routes of one port.
 public struct Routes: Sendable {

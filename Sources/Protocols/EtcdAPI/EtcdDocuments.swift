@@ -1,6 +1,7 @@
-import Diagnostics
 import API
+import Diagnostics
 import Etcd
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

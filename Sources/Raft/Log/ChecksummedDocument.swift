@@ -1,11 +1,11 @@
-import Bytes
+public import Bytes
 
 /// Small files in the data directory: one JSON object on one line, whose last member `crc32c` is the CRC-32C of the object
 /// without it, in eight hexadecimal digits. Only the bytes that `encode` writes are accepted: any change is damage.
-enum ChecksummedDocument {
+public enum ChecksummedDocument {
     private static let checksumKey = "crc32c"
 
-    static func encode(_ members: [JSONObject.Member]) -> [UInt8] {
+    public static func encode(_ members: [JSONObject.Member]) -> [UInt8] {
         let body = JSONValue.object(JSONObject(members)).encoded
         let checksum = CRC32C.checksum(body)
         let digits = Hex.encode((0..<4).map { UInt8(truncatingIfNeeded: checksum >> (24 - 8 * $0)) })
@@ -15,7 +15,7 @@ enum ChecksummedDocument {
 
     /// The members before the checksum.
     /// - Throws: the damage in `bytes`, the contents of the file at `path`.
-    static func decode(_ bytes: [UInt8], path: String) throws(CorruptionError) -> JSONObject {
+    public static func decode(_ bytes: [UInt8], path: String) throws(CorruptionError) -> JSONObject {
         var object = try parse(bytes, path: path)
         object[checksumKey] = nil
         guard encode(object.members) == bytes else {
@@ -25,7 +25,7 @@ enum ChecksummedDocument {
     }
 
     /// The object in `bytes`, whatever its checksum.
-    static func parse(_ bytes: [UInt8], path: String) throws(CorruptionError) -> JSONObject {
+    public static func parse(_ bytes: [UInt8], path: String) throws(CorruptionError) -> JSONObject {
         let value: JSONValue
         do throws(JSONParser.Failure) {
             value = try JSONParser.parse(bytes)

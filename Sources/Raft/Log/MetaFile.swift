@@ -11,7 +11,7 @@ public enum MetaFile {
     /// The file that the next hard state overwrites. Its contents do not matter.
     public static let sparePath = "raft_meta.spare"
     /// A second name of the hard state that is being replaced, for a moment.
-    static let oldPath = "raft_meta.old"
+    public static let oldPath = "raft_meta.old"
 
     /// Of the file and of the spare one, in bytes: no state is longer, so neither ever grows.
     static let size = 4096

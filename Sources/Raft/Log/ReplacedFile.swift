@@ -1,9 +1,9 @@
 /// Files that are replaced as a whole: a reader finds the old contents or the new ones, never a mixture.
 public enum ReplacedFile {
-    private static let suffix = ".tmp"
+    public static let suffix = ".tmp"
 
     /// Durable once all of it is done, in order.
-    static func replace(_ path: String, with bytes: [UInt8]) -> [DiskOperation] {
+    public static func replace(_ path: String, with bytes: [UInt8]) -> [DiskOperation] {
         let temporary = path + suffix
         return [
             .create(path: temporary),
@@ -18,13 +18,5 @@ public enum ReplacedFile {
     public static func contents(of path: String, in image: some DirectoryImage) throws(DiskReadFailure) -> [UInt8]? {
         guard let size = try image.size(of: path) else { return nil }
         return try image.read(path, offset: 0, count: Int(size))
-    }
-
-    /// The operations that remove leftovers of interrupted replacements, and make the names found durable.
-    /// Perform them before the first replacement of a run, once `FORMAT` was verified.
-    public static func repairs(in image: some DirectoryImage) throws(DiskReadFailure) -> [DiskOperation] {
-        let temporary = [MetaFile.path, PeersFile.path, FormatFile.path, ConflictsFile.path].map { $0 + suffix }
-        let leftovers = try image.names(in: "").filter(temporary.contains)
-        return leftovers.map { .remove(path: $0) } + [.syncDirectory(path: "")]
     }
 }

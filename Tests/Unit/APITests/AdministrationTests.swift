@@ -1,5 +1,5 @@
 import HTTP
-import Raft
+import PeerProtocol
 import Requests
 import Testing
 

@@ -1,7 +1,7 @@
 import Bytes
 import Diagnostics
 import HTTP
-import Raft
+import PeerProtocol
 import ReplicaTypes
 import Requests
 import StateMachine

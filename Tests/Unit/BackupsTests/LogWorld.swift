@@ -1,4 +1,5 @@
 import Backups
+import DataFiles
 import Raft
 import Replay
 import StateMachine

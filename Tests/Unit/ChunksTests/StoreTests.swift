@@ -1,5 +1,6 @@
+import DataFiles
 import Diagnostics
-import Raft
+import PeerProtocol
 import ReplicaTypes
 import Testing
 

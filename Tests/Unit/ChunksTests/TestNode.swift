@@ -1,5 +1,7 @@
 import Bytes
+import DataFiles
 import Diagnostics
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import Testing

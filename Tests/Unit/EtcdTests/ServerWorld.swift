@@ -2,6 +2,7 @@ import API
 import Diagnostics
 import Etcd
 import HTTP
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

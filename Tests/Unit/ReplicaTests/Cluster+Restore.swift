@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 import Raft
 import Replica
 import StateMachine

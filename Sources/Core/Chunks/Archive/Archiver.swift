@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 public import Diagnostics
 public import Raft
 import ReplicaTypes

@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 import Raft
 public import ReplicaTypes
 public import StateMachine

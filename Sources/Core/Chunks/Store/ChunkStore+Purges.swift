@@ -1,4 +1,4 @@
-public import Raft
+public import DataFiles
 
 // The store's part in a purge (docs/internals/session-logs.md#purges): the chunks in flight land, and then all garbage
 // is deleted.

@@ -1,4 +1,6 @@
 import Bytes
+import DataFiles
+import PeerProtocol
 public import Raft
 public import ReplicaTypes
 import StateMachine

@@ -1,5 +1,7 @@
 import Bytes
+import DataFiles
 import Diagnostics
+import PeerProtocol
 public import Raft
 import ReplicaTypes
 import StateMachine

@@ -1,4 +1,6 @@
 import Bytes
+import DataFiles
+import PeerProtocol
 import Raft
 import StateMachine
 

@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 /// The latest responses of the other members to ``ChunkRequest/inventory``. Membership checks share them.

@@ -1,4 +1,5 @@
-public import Raft
+public import DataFiles
+import Raft
 public import StateMachine
 
 /// Work on archived entries that takes too long for the event loop.

@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 public import ReplicaTypes
 

@@ -1,3 +1,4 @@
+public import DataFiles
 public import Raft
 import StateMachine
 

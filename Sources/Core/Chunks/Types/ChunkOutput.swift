@@ -1,4 +1,5 @@
 public import Diagnostics
+public import PeerProtocol
 public import Raft
 public import ReplicaTypes
 public import StateMachine

@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 // The relation of an operator's request to the members.

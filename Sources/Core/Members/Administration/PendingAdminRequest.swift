@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 /// An operator's request at the node that has received it, until it is answered

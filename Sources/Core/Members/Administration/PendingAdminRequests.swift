@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 /// The requests of operators at this node, until they are answered.

@@ -1,4 +1,5 @@
 import Bytes
+import Formation
 import Raft
 
 /// `--join`: the cluster that a node shall be taken into.

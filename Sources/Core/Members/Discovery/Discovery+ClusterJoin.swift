@@ -1,4 +1,7 @@
+import DataFiles
 import Diagnostics
+import Formation
+public import PeerProtocol
 public import Raft
 
 extension Discovery {

@@ -1,4 +1,6 @@
 import Diagnostics
+import Formation
+public import PeerProtocol
 public import Raft
 
 extension Discovery {

@@ -1,4 +1,7 @@
+import DataFiles
 import Diagnostics
+import Formation
+public import PeerProtocol
 public import Raft
 
 // Keeps the messages of other clusters away from the engine.

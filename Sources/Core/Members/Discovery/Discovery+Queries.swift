@@ -1,4 +1,6 @@
 import Diagnostics
+import Formation
+public import PeerProtocol
 public import Raft
 
 // The requests between nodes that need not belong to the same cluster.

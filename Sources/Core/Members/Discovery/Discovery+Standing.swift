@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 public import Diagnostics
 import Raft
 

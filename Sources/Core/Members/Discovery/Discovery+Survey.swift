@@ -1,5 +1,8 @@
 import Bytes
+import DataFiles
 import Diagnostics
+import Formation
+import PeerProtocol
 import Raft
 
 // A cluster of one serves only while its listed peers give no reason against it

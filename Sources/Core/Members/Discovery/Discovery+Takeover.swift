@@ -1,5 +1,8 @@
 import Bytes
+import DataFiles
 import Diagnostics
+import Formation
+import PeerProtocol
 import Raft
 
 // The recipient's side of an invitation, and of a request to suspend (docs/internals/membership.md).

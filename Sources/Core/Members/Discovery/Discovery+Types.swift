@@ -1,4 +1,7 @@
+public import DataFiles
 public import Diagnostics
+public import Formation
+public import PeerProtocol
 public import Raft
 
 extension Discovery {

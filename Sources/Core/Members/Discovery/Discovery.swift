@@ -1,5 +1,7 @@
 import Bytes
 import Diagnostics
+import Formation
+public import PeerProtocol
 public import Raft
 
 /// Decides which cluster a node belongs to: it forms one, joins one, accepts an invitation, or is suspended.

@@ -1,5 +1,7 @@
 import Bytes
 import Diagnostics
+import Formation
+import PeerProtocol
 import Raft
 
 /// The schedule of an empty node's questions to its peers. `Formation` judges the answers.

@@ -1,4 +1,5 @@
 import Bytes
+import PeerProtocol
 import Raft
 
 /// Follows `--join` from one waiting node to the next, to find nodes that wait for each other.

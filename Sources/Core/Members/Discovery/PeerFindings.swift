@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 
 /// The responses of listed peers that keep a node from serving its cluster of one

@@ -1,3 +1,5 @@
+import Formation
+import PeerProtocol
 import Raft
 
 /// The queries of a node whose cluster has never had another member to its listed peers

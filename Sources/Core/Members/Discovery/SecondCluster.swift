@@ -1,3 +1,4 @@
+public import PeerProtocol
 public import Raft
 
 // The rule by which one of two clusters with the same members stops: docs/internals/membership.md#second-clusters.

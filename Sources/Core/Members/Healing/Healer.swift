@@ -1,5 +1,6 @@
 import Bytes
 public import Diagnostics
+public import PeerProtocol
 public import Raft
 
 public struct HealingSettings: Sendable, Equatable {

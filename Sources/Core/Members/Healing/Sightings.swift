@@ -1,4 +1,5 @@
 public import Diagnostics
+public import PeerProtocol
 public import Raft
 
 /// The nodes that respond at members' addresses in place of the members' disks, or ask for their places from elsewhere.

@@ -1,4 +1,5 @@
 import Bytes
+public import PeerProtocol
 public import Raft
 
 /// The leader's exchange with a node that is to join: it identifies the node, has it connect back, and invites it if

@@ -1,3 +1,5 @@
+import DataFiles
+public import PeerProtocol
 public import Raft
 
 /// A member of a larger cluster whose directory lies unused beside this node's. If it had this node's address, then

@@ -1,4 +1,5 @@
 import Bytes
+public import PeerProtocol
 public import Raft
 
 /// Decides what to send to a node that has a member's ID and address, but a cluster of its own

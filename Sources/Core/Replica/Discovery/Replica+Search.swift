@@ -1,6 +1,7 @@
 import Diagnostics
 import Links
 import Members
+import PeerProtocol
 public import Raft
 
 // Members that have moved: this node searches for them, reaches them at their new addresses, and as leader writes these into the

@@ -1,5 +1,6 @@
 import Links
 import Members
+import PeerProtocol
 import Raft
 
 // Executes the decisions of `Enrollment` and `Reminders`.

@@ -2,6 +2,7 @@ import Bytes
 import Chunks
 import Diagnostics
 import Links
+import PeerProtocol
 import Raft
 import StateMachine
 

@@ -2,6 +2,7 @@ import Bytes
 import Diagnostics
 import Links
 import Members
+import PeerProtocol
 import Raft
 
 // Members that answer, fall silent, die, or lose entries that their disks had synced.

@@ -1,6 +1,7 @@
 import Bytes
 import Diagnostics
 import Members
+import PeerProtocol
 import Raft
 
 /// An operator's request that this node carries out as leader, or that waits for its turn.

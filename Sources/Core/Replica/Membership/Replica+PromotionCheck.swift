@@ -1,4 +1,5 @@
 import Chunks
+import PeerProtocol
 import Raft
 import StateMachine
 

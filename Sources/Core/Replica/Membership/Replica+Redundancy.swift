@@ -1,6 +1,7 @@
 import Chunks
 import Diagnostics
 import Links
+import PeerProtocol
 public import Raft
 import StateMachine
 

@@ -1,4 +1,5 @@
 import Chunks
+import DataFiles
 import Diagnostics
 import Members
 import Raft

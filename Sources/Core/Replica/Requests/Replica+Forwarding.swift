@@ -1,6 +1,7 @@
 import Bytes
 import Etcd
 import Links
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

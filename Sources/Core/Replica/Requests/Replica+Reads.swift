@@ -1,6 +1,7 @@
 import Bytes
 import Chunks
 import Links
+import PeerProtocol
 import Raft
 public import ReplicaTypes
 import StateMachine

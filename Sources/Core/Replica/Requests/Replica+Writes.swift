@@ -3,6 +3,7 @@ import Chunks
 import Etcd
 import Links
 import Members
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

@@ -2,6 +2,7 @@ import Bytes
 import Chunks
 import Compaction
 import Diagnostics
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

@@ -1,6 +1,7 @@
 import Chunks
 import Compaction
 import Diagnostics
+import PeerProtocol
 import Raft
 import StateMachine
 

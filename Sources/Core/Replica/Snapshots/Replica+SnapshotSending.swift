@@ -1,6 +1,7 @@
 import Compaction
 import Diagnostics
 import Links
+import PeerProtocol
 import Raft
 import StateMachine
 

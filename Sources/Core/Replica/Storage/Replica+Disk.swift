@@ -1,6 +1,7 @@
 import Bytes
 import Chunks
 import Compaction
+import DataFiles
 import Diagnostics
 import Links
 import Members

@@ -2,6 +2,7 @@ public import Chunks
 public import Compaction
 public import Diagnostics
 public import Links
+public import PeerProtocol
 public import Raft
 public import ReplicaTypes
 public import StateMachine

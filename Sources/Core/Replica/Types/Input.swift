@@ -1,6 +1,7 @@
 public import Chunks
 public import Links
 public import Members
+public import PeerProtocol
 public import Raft
 public import ReplicaTypes
 public import StateMachine

@@ -1,5 +1,6 @@
 import Bytes
-public import Raft
+public import DataFiles
+import Raft
 
 /// Adds packs, and moves entries into them from memory or from other packs. Clients see no change.
 public struct ArchiveCommand: Sendable, Equatable {

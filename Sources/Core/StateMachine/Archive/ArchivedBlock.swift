@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 
 /// The descriptor of a run of entries whose bytes are in packs on disk (docs/internals/heaps.md#archiving).
 public struct ArchivedBlock: Sendable, Equatable {

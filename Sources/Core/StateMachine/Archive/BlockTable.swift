@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 import Raft
 
 /// The archived blocks of all session logs. References and the use of packs are derived, and rebuilt from a snapshot.

@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 
 /// New packs, and the command that adds them once the members have stored them.
 public struct ArchiveBatch: Sendable {

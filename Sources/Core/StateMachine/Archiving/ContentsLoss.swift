@@ -1,4 +1,5 @@
-public import Raft
+public import DataFiles
+import Raft
 
 /// The data that is unreadable without some chunks. Names ascend.
 public struct ContentsLoss: Sendable, Equatable {

@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+import DataFiles
 
 /// Lays out blocks in packs. A pack begins with `RAFTDPAK`, the revision (u64) from which it was built and its number
 /// in the batch (u32), so no two packs have the same digest.

@@ -1,4 +1,4 @@
-public import Raft
+public import DataFiles
 
 // The merging of a log's small blocks, from disk format 9 on.
 extension SessionArchive {

@@ -1,5 +1,6 @@
 import Bytes
-public import Raft
+public import DataFiles
+import Raft
 
 /// The session logs and packs of one state, from which a worker chooses and builds what to archive.
 public struct SessionArchive: Sendable {

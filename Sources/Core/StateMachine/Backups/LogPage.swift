@@ -1,4 +1,5 @@
 public import Bytes
+public import DataFiles
 public import Raft
 
 /// A member's state at the moment when it served a ``LogPage``.

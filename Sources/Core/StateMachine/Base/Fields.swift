@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 import Raft
 
 // Fields that commands, outcomes and snapshots have in common.

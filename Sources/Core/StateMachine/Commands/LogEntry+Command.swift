@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 public import Raft
 
 extension LogEntry {

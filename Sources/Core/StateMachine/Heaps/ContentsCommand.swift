@@ -1,4 +1,5 @@
 import Bytes
+public import DataFiles
 public import Raft
 
 /// A change of the contents of heaps. Conditions are about the revision of the contents, not about tags.

@@ -1,5 +1,6 @@
 import Bytes
-public import Raft
+public import DataFiles
+import Raft
 
 /// The contents of a heap, and the index of the entry that wrote them.
 public struct StoredContents: Sendable, Equatable {

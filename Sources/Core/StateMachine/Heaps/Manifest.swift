@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 
 /// The contents of a heap as the state knows them: a list of chunks. Their bytes lie beside the log.
 public struct Manifest: Sendable, Equatable {

@@ -1,5 +1,6 @@
 import Bytes
-public import Raft
+public import DataFiles
+import Raft
 
 /// Reads the keys, session logs and leases of a snapshot one by one, in the memory of one frame. It verifies all
 /// checksums, and continues after a corrupt frame.

@@ -1,4 +1,5 @@
 import Bytes
+public import DataFiles
 public import Raft
 
 /// The facts about a snapshot that a backup needs.

@@ -1,4 +1,5 @@
 import Bytes
+public import DataFiles
 public import Raft
 public import Replay
 public import StateMachine

@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 import TLS
 
 /// One stored copy of a chunk, named `DIGEST-WRITER`.

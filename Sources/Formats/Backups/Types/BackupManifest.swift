@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 import TLS
 
 /// The summary of a finished backup, which is written last: one line of JSON, then a line with its SHA-256.

@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+import DataFiles
 import Replay
 import StateMachine
 import TLS

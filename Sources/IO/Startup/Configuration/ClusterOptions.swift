@@ -1,6 +1,7 @@
 import Bytes
 public import HTTP
-public import Raft
+public import PeerProtocol
+import Raft
 public import Reactor
 
 /// The options of cluster mode: the cluster port and the other members.

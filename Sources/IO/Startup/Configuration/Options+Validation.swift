@@ -3,6 +3,7 @@ import Etcd
 import HTTP
 import Logging
 import Members
+import PeerProtocol
 import Raft
 import Reactor
 import StateMachine

@@ -1,4 +1,5 @@
 import Chunks
+public import Formation
 import HTTP
 import Links
 import Members

@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+import DataFiles
 import Storage
 
 /// Settings that name files and directories. No shell has expanded them if they come from a file or an env file.

@@ -1,6 +1,6 @@
 import Console
+import DataFiles
 import Glibc
-import Raft
 
 /// Everything besides the command line that the configuration depends on.
 public struct Surroundings {

@@ -1,3 +1,4 @@
+public import DataFiles
 import Glibc
 public import Raft
 public import Storage

@@ -1,3 +1,4 @@
+import DataFiles
 import Glibc
 import Raft
 import Storage

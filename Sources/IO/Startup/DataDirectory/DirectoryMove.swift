@@ -1,6 +1,6 @@
+import DataFiles
 import FoundationEssentials
 import Glibc
-import Raft
 import Storage
 
 /// Moves a node's directory, and the leftovers of its recoveries, from one folder to another.

@@ -1,4 +1,6 @@
 import Bytes
+import DataFiles
+import Formation
 import Glibc
 import HTTP
 import Raft

@@ -1,6 +1,6 @@
 import Backups
 import Bytes
-import Raft
+import DataFiles
 import StateMachine
 import Storage
 

@@ -1,7 +1,7 @@
 import Backups
 import Bytes
 import Console
-import Raft
+import DataFiles
 import StateMachine
 
 /// The backup that a restore reads.

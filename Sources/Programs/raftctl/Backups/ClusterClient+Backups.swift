@@ -1,6 +1,7 @@
 import ArgumentParser
 import Backups
 import Bytes
+import DataFiles
 import HTTP
 import Raft
 import Reactor

@@ -1,8 +1,8 @@
 import Backups
 import Bytes
 import Console
+import DataFiles
 import Glibc
-import Raft
 import StateMachine
 import Storage
 

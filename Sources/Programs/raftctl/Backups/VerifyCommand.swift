@@ -2,6 +2,7 @@ import ArgumentParser
 import Backups
 import Bytes
 import Console
+import DataFiles
 import Glibc
 import Raft
 import Replay

@@ -1,5 +1,5 @@
 import Backups
-import Raft
+import DataFiles
 import StateMachine
 
 /// Some heaps of a backup. Their verified chunks are in temporary files.

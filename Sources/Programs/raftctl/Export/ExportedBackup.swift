@@ -2,8 +2,8 @@ import ArgumentParser
 import Backups
 import Bytes
 import Console
+import DataFiles
 import Export
-import Raft
 import Replay
 import StateMachine
 

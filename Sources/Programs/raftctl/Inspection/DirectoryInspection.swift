@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 import Startup
 import StateMachine

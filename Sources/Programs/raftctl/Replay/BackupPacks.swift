@@ -1,6 +1,6 @@
 import Backups
 import Console
-import Raft
+import DataFiles
 import StateMachine
 import Storage
 

@@ -1,6 +1,7 @@
 import Backups
 import Bytes
 import Console
+import DataFiles
 import Glibc
 import Raft
 import Replay

@@ -1,7 +1,7 @@
 import Bytes
+import DataFiles
 import Glibc
 import HTTP
-import Raft
 import Storage
 
 /// A token, and where it was found.

@@ -2,6 +2,7 @@ import Bytes
 import Console
 import Glibc
 import HTTP
+import PeerProtocol
 import Raft
 import Startup
 import Synchronization

@@ -1,4 +1,4 @@
-public import Raft
+public import PeerProtocol
 import ReplicaTypes
 import StateMachine
 

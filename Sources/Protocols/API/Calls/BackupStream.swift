@@ -1,4 +1,4 @@
-import Raft
+import DataFiles
 import ReplicaTypes
 public import StateMachine
 

@@ -1,6 +1,6 @@
 import Bytes
+import DataFiles
 public import HTTP
-import Raft
 public import ReplicaTypes
 public import StateMachine
 

@@ -1,6 +1,6 @@
 import Bytes
+public import DataFiles
 public import HTTP
-public import Raft
 public import ReplicaTypes
 public import StateMachine
 

@@ -1,4 +1,5 @@
 public import Bytes
+import DataFiles
 import HTTP
 import Raft
 public import StateMachine

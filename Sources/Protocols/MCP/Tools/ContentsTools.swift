@@ -1,5 +1,6 @@
 import API
 import Bytes
+import DataFiles
 import HTTP
 import Raft
 import ReplicaTypes

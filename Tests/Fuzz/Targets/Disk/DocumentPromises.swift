@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 
 /// The promises of the small files of a data directory: what is accepted is what was written, byte by byte.

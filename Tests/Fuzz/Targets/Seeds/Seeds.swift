@@ -1,3 +1,5 @@
+import DataFiles
+import PeerProtocol
 import Raft
 import Simulation
 import StateMachine

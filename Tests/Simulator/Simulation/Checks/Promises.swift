@@ -1,3 +1,5 @@
+import DataFiles
+import PeerProtocol
 import Raft
 
 /// The durable state that a node has told others of, or counts on itself: it must be on its disk after a crash (thesis figure 3.1: "updated

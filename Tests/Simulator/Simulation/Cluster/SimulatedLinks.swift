@@ -1,5 +1,6 @@
 import Bytes
 public import Links
+import PeerProtocol
 public import Raft
 import Replica
 

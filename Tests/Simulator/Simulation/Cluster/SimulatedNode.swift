@@ -2,6 +2,7 @@ import Bytes
 import Chunks
 import Compaction
 public import Members
+public import PeerProtocol
 public import Raft
 public import Replica
 import StateMachine

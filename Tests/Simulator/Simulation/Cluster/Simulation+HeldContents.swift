@@ -1,5 +1,7 @@
 import Chunks
-public import Raft
+public import DataFiles
+import PeerProtocol
+import Raft
 import Replica
 import ReplicaTypes
 import StateMachine

@@ -1,6 +1,7 @@
 import Bytes
 import Members
-public import Raft
+public import PeerProtocol
+import Raft
 import Replica
 
 // Changes of the cluster: the requests of operators, nodes that ask to be let in, and machines that move.

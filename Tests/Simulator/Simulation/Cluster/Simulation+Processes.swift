@@ -1,6 +1,9 @@
 import Bytes
+import DataFiles
+import Formation
 import Links
 import Members
+import PeerProtocol
 import Raft
 import Replica
 

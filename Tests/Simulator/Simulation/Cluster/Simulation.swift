@@ -1,4 +1,5 @@
 import Bytes
+public import PeerProtocol
 public import Raft
 public import Replica
 public import ReplicaTypes

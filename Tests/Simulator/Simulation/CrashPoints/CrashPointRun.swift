@@ -1,4 +1,4 @@
-import Raft
+import DataFiles
 
 /// Stops a workload after every operation, in every state that a crash may leave then, and has a node start there.
 struct CrashPointRun {

@@ -1,3 +1,5 @@
+public import DataFiles
+import Formation
 public import Raft
 public import Replica
 import StateMachine

@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 
 /// A disk on which everything is durable and the log is sealed: no byte of it may change unnoticed, but for those that decide nothing.

@@ -1,3 +1,4 @@
+import DataFiles
 import Raft
 
 /// A script for a node, and the name that one asks for it by.

@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+import DataFiles
 import Replica
 import ReplicaTypes
 import StateMachine

@@ -2,6 +2,7 @@ import API
 import Bytes
 import Diagnostics
 import EtcdAPI
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

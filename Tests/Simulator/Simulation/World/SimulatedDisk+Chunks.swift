@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+public import DataFiles
 
 extension ContentDigest {
     /// Stands in for SHA-256, which the simulator does not link.

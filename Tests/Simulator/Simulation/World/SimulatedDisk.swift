@@ -1,4 +1,5 @@
 public import Bytes
+import DataFiles
 public import Raft
 
 /// A data directory on a disk that may lose power: what is not synced may be lost, in part or as a whole.

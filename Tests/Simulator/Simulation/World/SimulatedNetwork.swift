@@ -1,6 +1,7 @@
 import Bytes
 public import Links
-public import Raft
+public import PeerProtocol
+import Raft
 import Replica
 
 /// The requests under way between nodes, and the links that they take.

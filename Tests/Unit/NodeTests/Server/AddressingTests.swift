@@ -1,4 +1,5 @@
 import API
+import PeerProtocol
 import Raft
 import Reactor
 import Startup

@@ -1,4 +1,5 @@
 import API
+import DataFiles
 import Etcd
 import EtcdAPI
 import HTTP

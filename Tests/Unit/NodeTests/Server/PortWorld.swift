@@ -3,6 +3,7 @@ import Bytes
 import Diagnostics
 import HTTP
 import MCP
+import PeerProtocol
 import Raft
 import Reactor
 import Replica

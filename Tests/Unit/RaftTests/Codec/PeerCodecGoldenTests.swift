@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+import PeerProtocol
 import Testing
 
 /// The bytes on the wire, worked out from the layouts in `PeerCodec`'s comments and not by the codec: whoever changes

@@ -1,4 +1,6 @@
 import Bytes
+import DataFiles
+import PeerProtocol
 import Raft
 
 /// Messages to try the codec on: one of each kind, fixed, and any number by chance.

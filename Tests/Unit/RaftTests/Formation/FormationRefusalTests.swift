@@ -1,4 +1,5 @@
-import Raft
+import Formation
+import PeerProtocol
 import Testing
 
 @Suite struct FormationRefusalTests {

@@ -1,4 +1,6 @@
 import Bytes
+import Formation
+import PeerProtocol
 import Raft
 import Testing
 import Tiers

@@ -1,3 +1,5 @@
+import Formation
+import PeerProtocol
 import Raft
 
 /// Empty nodes and the addresses that reach them: who asks whom, and when, is the test's.

@@ -1,3 +1,5 @@
+import Formation
+import PeerProtocol
 import Raft
 import Testing
 

@@ -1,8 +1,8 @@
 import Bytes
 import Chunks
+import DataFiles
 import Diagnostics
 import Members
-import Raft
 import ReplicaTypes
 import StateMachine
 import Testing

@@ -1,5 +1,6 @@
+import DataFiles
 import Links
-import Raft
+import PeerProtocol
 import ReplicaTypes
 import Simulation
 import StateMachine

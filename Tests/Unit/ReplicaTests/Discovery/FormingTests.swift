@@ -1,5 +1,7 @@
+import DataFiles
 import Diagnostics
 import Members
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import Simulation

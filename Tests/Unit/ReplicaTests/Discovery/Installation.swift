@@ -1,6 +1,6 @@
 import Links
 import Members
-import Raft
+import PeerProtocol
 import Replica
 import ReplicaTypes
 import StateMachine

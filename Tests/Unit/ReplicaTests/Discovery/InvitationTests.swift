@@ -1,6 +1,7 @@
+import DataFiles
 import Diagnostics
 import Etcd
-import Raft
+import PeerProtocol
 import Replica
 import ReplicaTypes
 import Simulation

@@ -1,7 +1,7 @@
 import Bytes
 import Diagnostics
 import Members
-import Raft
+import PeerProtocol
 import Replica
 import ReplicaTypes
 import Simulation

@@ -1,6 +1,7 @@
 import Bytes
 import Diagnostics
 import Members
+import PeerProtocol
 import Raft
 import Replica
 import Simulation

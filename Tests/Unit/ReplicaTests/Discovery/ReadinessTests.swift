@@ -1,6 +1,8 @@
+import DataFiles
 import Diagnostics
 import Links
 import Members
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import StateMachine

@@ -1,5 +1,5 @@
 import Members
-import Raft
+import PeerProtocol
 import Simulation
 import StateMachine
 import Testing

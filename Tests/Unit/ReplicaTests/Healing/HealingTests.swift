@@ -2,7 +2,7 @@ import Bytes
 import Chunks
 import Diagnostics
 import Members
-import Raft
+import PeerProtocol
 import Replica
 import ReplicaTypes
 import Simulation

@@ -1,5 +1,6 @@
 import Diagnostics
 import Links
+import PeerProtocol
 import Raft
 import Replica
 import Simulation

@@ -1,5 +1,5 @@
 import Links
-import Raft
+import PeerProtocol
 import Replica
 import StateMachine
 import Testing

@@ -1,6 +1,8 @@
 import Bytes
 import Diagnostics
+import Formation
 import Links
+import PeerProtocol
 import Raft
 import Simulation
 import StateMachine

@@ -1,6 +1,6 @@
 import Diagnostics
 import Members
-import Raft
+import PeerProtocol
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,5 @@
 import Compaction
+import DataFiles
 import Raft
 import ReplicaTypes
 import Simulation

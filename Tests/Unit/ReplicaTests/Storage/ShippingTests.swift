@@ -1,5 +1,6 @@
 import Bytes
 import Chunks
+import DataFiles
 import Diagnostics
 import Raft
 import ReplicaTypes

@@ -1,3 +1,4 @@
+import Formation
 import Raft
 import Replica
 import Simulation

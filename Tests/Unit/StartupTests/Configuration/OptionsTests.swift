@@ -1,7 +1,7 @@
 import HTTP
 import Logging
 import Members
-import Raft
+import PeerProtocol
 import Reactor
 import Replica
 import Storage

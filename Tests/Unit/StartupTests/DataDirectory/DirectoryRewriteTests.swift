@@ -1,3 +1,5 @@
+import DataFiles
+import Formation
 import Raft
 import Replica
 import StateMachine

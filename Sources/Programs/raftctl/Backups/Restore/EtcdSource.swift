@@ -1,6 +1,7 @@
 import Backups
 import Bytes
 import Console
+import DataFiles
 import EtcdImport
 import Raft
 import StateMachine
