@@ -76,7 +76,10 @@ let package = Package(
             name: "Links", dependencies: ["Bytes", "Raft", "PeerProtocol", "StateMachine"], path: "Sources/Core/Links",
             swiftSettings: pure),
         .target(
-            name: "Members", dependencies: ["Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Diagnostics"],
+            name: "Members",
+            dependencies: [
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "StateMachine", "Diagnostics", "Links",
+            ],
             path: "Sources/Core/Members",
             swiftSettings: pure),
         .target(

@@ -15,7 +15,7 @@ extension Replica {
             hasCaughtUp: freshness.hasCaughtUp
                 || raft.isLeader && raft.hasCommittedInTerm && stateMachine.lastApplied >= raft.commitIndex,
             isLagging: raft.leader != nil && staleness(now: now) != nil, isStopping: isStopping,
-            isRemoved: admission.isRemoved, contentsObstacle: obstacle)
+            isRemoved: limits.isRemoved, contentsObstacle: obstacle)
     }
 
     func stepChunks(_ input: ChunkInput, now: Instant) {
@@ -32,11 +32,11 @@ extension Replica {
             budget?.begin("replication")
         }
         followLeadership(now: now)
-        guard archiver.isDue(now: now, contentBytes: admission.contentBytes) else { return }
+        guard archiver.isDue(now: now, contentBytes: limits.contentBytes) else { return }
         budget?.begin("archiving")
         let leadership = Leadership(
             unreachable: raft.progress.map(\.number).filter { raft.isSilent($0, now: now) },
-            isFencingUploads: isFencingUploads, stateLimit: admission.stateLimit, wallClock: wallClock)
+            isFencingUploads: isFencingUploads, stateLimit: limits.stateLimit, wallClock: wallClock)
         archiver.step(view: clusterView(now: now), leadership: leadership)
         executeChunkOutputs(now: now)
         for output in archiver.takeOutputs() {
@@ -111,7 +111,7 @@ extension Replica {
     /// Has the archiver make space for a write that exceeds the state limit.
     /// - Returns: false if that cannot succeed.
     func requestSpace(for growth: Int) -> Bool {
-        archiver.requestSpace(for: growth, in: stateMachine, limit: admission.stateLimit)
+        archiver.requestSpace(for: growth, in: stateMachine, limit: limits.stateLimit)
     }
 
     // MARK: Status
@@ -123,6 +123,6 @@ extension Replica {
 
     /// The most serious problem of this node's contents; `nil` if there is none.
     public func contentsTrouble(now: Instant) -> Trouble? {
-        admission.isRemoved ? nil : chunks.trouble(hasPacks: stateMachine.contents.packCount > 0, now: now)
+        limits.isRemoved ? nil : chunks.trouble(hasPacks: stateMachine.contents.packCount > 0, now: now)
     }
 }

@@ -37,7 +37,7 @@ extension Replica {
 
         let standing = discovery.standing
         let isAlone = [.provisional, .checking, .apart].contains(standing)
-        require(standing != .member || raft.isFormed && !admission.isRemoved, "a member belongs to a cluster")
+        require(standing != .member || raft.isFormed && !limits.isRemoved, "a member belongs to a cluster")
         require(standing != .replacing || raft.role == .follower, "a node that has lost its disk does not campaign")
         require(!isAlone || raft.configuration.members.count == 1, "a lone node that adds a member becomes one")
         require(standing != .apart || discovery.trouble != nil, "a node that is apart can name the reason")

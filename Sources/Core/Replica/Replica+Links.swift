@@ -28,7 +28,7 @@ extension Replica {
         }
         if confirmation.isStalled(now: now) { links.suspect(now: now) }
         if links.roundTrips != raft.roundTrips { raft.step(.roundTrips(links.roundTrips), now: now) }
-        guard !admission.isRemoved, !isStopping, links.takePingRound(now: now) else { return }
+        guard !limits.isRemoved, !isStopping, links.takePingRound(now: now) else { return }
         guard !discovery.isSuspended else {
             for member in raft.configuration.members where member.instance != identity.instance {
                 if let instance = member.instance {
@@ -39,7 +39,7 @@ extension Replica {
         }
         for member in raft.configuration.members { ping(member, now: now) }
         checkLinks(now: now)
-        driveHealing(now: now, wallClock: wallClock)
+        coordinate(now: now, wallClock: wallClock) { membership.heal(healingView(now: now), $0) }
         drivePlacement(now: now)
     }
 
@@ -85,7 +85,7 @@ extension Replica {
         of instance: InstanceID, _ response: PeerResponse?, failure: String? = nil, sentAt: Instant, now: Instant
     ) {
         guard let member = raft.configuration.member(of: instance) else { return }
-        if let response { noteResponder(response, at: member, now: now) }
+        if let response { membership.noteResponse(response, at: member, of: raft.clusterID, now: now) }
         let condition: MemberCondition? = if case .ping(let condition) = response?.body { condition } else { nil }
         let failure = condition == nil ? failure ?? "the node at its address rejects pings" : nil
         if links.pingEnded(of: instance, condition, failure: failure, sentAt: sentAt, now: now) {

@@ -40,7 +40,7 @@ extension Replica {
             // A member that has never received an entry sends hellos instead of pings.
             links.notePing(from: request.header.sender.instance, now: now)
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
-            membership.healer.sightings.note(hello, request.header, in: raft.configuration, now: now)
+            membership.noteHello(hello, request.header, in: raft.configuration, now: now)
             reply(.hello(discovery.answer(hello, request.header, discoveryView)), to: request.header, token: token)
         case .appendEntries(let append) where contradictsCommittedEntry(append, term: request.header.term):
             rejectContradiction(request.header, token: token)
@@ -73,9 +73,9 @@ extension Replica {
             stepChunks(.request(question, from: request.header, token: token), now: now)
         case .administer(let admin):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
-            handleAdminRequest(admin, header: request.header, token: token, now: now)
+            coordinate(now: now) { membership.enqueue(admin, from: request.header, token: token, $0) }
         case .withdraw(let admin):
-            cancelChanges(now: now) { $0.isForwarded(admin, by: request.header.sender) }
+            coordinate(now: now) { membership.withdraw(admin, forwardedBy: request.header.sender, $0) }
             reply(.administer(.done), to: request.header, token: token)
         }
     }
@@ -83,7 +83,7 @@ extension Replica {
     private func answer(_ ping: Ping, _ request: PeerRequest, token: UInt64, now: Instant) {
         let sender: InstanceID = request.header.sender.instance
         if raft.hasRemoved(sender, numbered: ping.member) { return refuse(.removed, request, token: token) }
-        if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
+        if let member = raft.configuration.member(of: sender) { membership.noteAlive(member) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
         links.notePing(from: sender, now: now)
         if !request.isLinkCheck { links.readers.note(ping.hasReaders, at: sender) }
@@ -147,10 +147,9 @@ extension Replica {
     func handlePeerResponse(_ response: PeerResponse, context: SendContext, now: Instant) {
         switch context {
         // A node that is to join may belong to another cluster, and then the operator must know.
-        case .dial(let number): return dialAnswered(number, response, now: now)
-        case .invite(let number):
-            if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
-            return dialAnswered(number, response, now: now)
+        case .membership(let purpose):
+            if case .forward = purpose { break }
+            return coordinate(now: now) { membership.received(response, for: purpose, $0) }
         case .query(let query):
             return discover(now: now) { discovery.ended(query, .response(response), $0, now: now) }
         case .reminder: return
@@ -158,13 +157,13 @@ extension Replica {
         case .ping(let instance, let number, let time):
             if response.body == .refused(.removed) {
                 raft.step(.dismissed(number), now: now)
-                admission.basis = nil
+                limits.basis = nil
             }
             return pingEnded(of: instance, response, sentAt: time, now: now)
         case .consensus(let number):
             guard case .refused(let refusal) = response.body, let member = raft.configuration[number] else { break }
-            noteResponder(response, at: member, now: now)
-            if refusal == .otherCluster { remindIfMember(member, response.header, now: now) }
+            membership.noteResponse(response, at: member, of: raft.clusterID, now: now)
+            if refusal == .otherCluster { remind(response.header, at: member, now: now) }
         case .discovery(.greeting(let address)):
             return discover(now: now) { discovery.greetingAnswered(response.header, at: address, $0, now: now) }
         default: break
@@ -202,7 +201,8 @@ extension Replica {
             snapshotSendFailed(member, transfer: transfer, now: now)
         case (.leaseTime(let milliseconds), .leaseTime(let request)): answer(.leaseTime(milliseconds), to: request)
         case (.chunks(let answer), .chunks(let number)): stepChunks(.response(answer, id: number), now: now)
-        case (.administer(let answer), .administer(let id)): receiveAdminAnswer(answer, id: id, now: now)
+        case (.administer, .membership(let purpose)):
+            coordinate(now: now) { membership.received(response, for: purpose, $0) }
         case (.propose(let answer), .forward(let batch)):
             receiveForwarded(answer, batch: batch, from: response.header.sender, now: now)
         case (.readIndex(let answer), .readIndex(let round)):
@@ -242,14 +242,10 @@ extension Replica {
             discover(now: now) { discovery.ended(query, result, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
-        case .administer(let id): adminSendFailed(id, failure, now: now)
+        case .membership(let purpose): coordinate(now: now) { membership.failed(purpose, failure, $0) }
         case .leaseTime(let request):
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
         case .chunks(let number): stepChunks(.response(nil, id: number), now: now)
-        case .dial(let id): dialFailed(id, failure, now: now)
-        case .invite(let number):
-            if case .notSent = failure { discovery.noteInvitationDeclined() }
-            dialFailed(number, failure, now: now)
         case .reminder: break
         }
     }
@@ -300,8 +296,8 @@ extension Replica {
         case .search(let address), .discovery(.hello(let address)), .discovery(.greeting(let address)),
             .discovery(.namesake(let address)):
             address
-        case .forward, .readIndex, .administer, .dial, .discovery(.knock), .chunks, .leaseTime, .invite, .reminder,
-            .ping, .linkCheck, .query:
+        case .forward, .readIndex, .membership, .discovery(.knock), .chunks, .leaseTime, .reminder, .ping,
+            .linkCheck, .query:
             nil
         }
     }

@@ -47,9 +47,9 @@ extension Replica {
         guard raft.isLeader else { return troubles }
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
         if let obstacle = confirmation.obstacle { troubles.append(.unconfirmed(identity.nodeID, reason: obstacle)) }
-        troubles += releaseChecks.troubles(in: raft.configuration)
+        troubles += membership.outdatedNodes(in: raft.configuration)
         let percent = Int(
-            100 * Double(admission.contentBytes - reclaimableBytes) / Double(max(1, admission.stateLimit)))
+            100 * Double(limits.contentBytes - reclaimableBytes) / Double(max(1, limits.stateLimit)))
         if let reason = archiver.obstacle { troubles.append(.archivingStopped(reason: reason, isFull: percent >= 99)) }
         if percent >= 80 { troubles.append(.stateFills(percent: percent)) }
         return troubles
@@ -82,8 +82,8 @@ extension Replica {
         status.backlogBytes = raft.uncommittedBytes
         status.leaderPriority = settings.placement.priority
         status.redundancy = redundancy(now: now)
-        status.contentBytes = admission.contentBytes
-        status.contentLimit = admission.stateLimit
+        status.contentBytes = limits.contentBytes
+        status.contentLimit = limits.stateLimit
         status.residentSessionBytes = stateMachine.residentSessionBytes
         status.archivedSessionBytes = stateMachine.archivedBytes
         status.heapContents = chunks.status

@@ -35,6 +35,7 @@ public final class Replica {
     var receiver = SnapshotReceiver()
     public let chunks: ChunkStore
     let discovery: Discovery
+    let membership: MembershipCoordinator
     public internal(set) var statistics = ReplicaStatistics()
 
     /// The requests of clients and operators that wait for the end of ``Members/Standing/checking``.
@@ -53,8 +54,6 @@ public final class Replica {
     var addressBook: AddressBook
     /// The time at which this node last knew a leader.
     var leaderSeen: Instant
-    var administration = PendingAdminRequests()
-    var membership = Membership()
     var publication = AttributePublication()
     var corruptionCheck = CorruptionCheckSchedule()
     var leadershipTransfer: LeadershipTransfer
@@ -68,15 +67,14 @@ public final class Replica {
     var wantsSeal = false
     /// The contents of `raft_peers` and `FORMAT`, which are rewritten only when these change.
     var recordedConfiguration: Configuration
-    /// The index and the term at which that was found.
-    var recordedPlace = LogPosition.zero
+    /// The position of the configuration entry that `recordedConfiguration` was last compared with.
+    var recordedPosition = LogPosition.zero
     var recordedCluster: ClusterID
     /// The format in `FORMAT`, once that is written.
     var recordedFormat: DiskFormat
     var reported = Reported()
     var confirmation = Confirmation()
     var audit: VoterAudit = VoterAudit()
-    var releaseChecks = ReleaseChecks()
     /// The format of the last upgrade entry that this node has proposed.
     var proposedFormat = DiskFormat.v2
     var history: HistoryUpkeep = HistoryUpkeep()
@@ -84,8 +82,8 @@ public final class Replica {
     var purge: PurgeUpkeep = PurgeUpkeep()
     var cleanup: Cleanup = Cleanup()
     var archiver: Archiver
-    /// Set since `init`.
-    var admission: Admission!
+    /// The limits that requests are checked against. `init` sets it last, so it is never `nil` afterwards.
+    var limits: CachedLimits!
     /// The limit of the state that this node sets; `nil` until it is known.
     var stateLimit: UInt64?
     /// True if an input since the last flush has work to follow; false if all were answered at once, or wait with others.
@@ -111,6 +109,7 @@ public final class Replica {
             seed: seed, now: now)
         let view = Discovery.View(raft, lastApplied: start.stateMachine.lastApplied)
         discovery = Discovery(start.discovery, settings.discovery, view, seed: seed, now: now)
+        membership = MembershipCoordinator(settings: settings.membership, discovery: discovery)
         addressBook = AddressBook(places: discovery.listedAddresses)
         leaderSeen = now
         if let address = discovery.explicitAddress, let own = raft.configuration.member(of: identity.instance),
@@ -126,7 +125,7 @@ public final class Replica {
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
         reported.term = start.hardState.currentTerm
-        updateAdmission(now: now)
+        updateLimits(now: now)
         reportExceededMaxFormat()
         if let warning = settings.purge.warning { report(.warning, warning) }
     }
@@ -138,7 +137,7 @@ public final class Replica {
             return handleClientRequest(request, now: now)
         }
         let renewals = reads.renewals.count
-        // A renewal that joins others waits with them, and a flush costs more than it does.
+        // Lease renewals are batched, so one that joins a waiting batch needs no flush.
         defer {
             if renewals == 0 || reads.renewals.count == renewals || now >= reads.nextRenewals { needsFlush = true }
         }
@@ -168,12 +167,19 @@ public final class Replica {
             snapshotNotWritten(id, reason: reason, now: now)
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
-        case .administer(let request, let id, let arrival): administer(request, id: id, arrival: arrival, now: now)
-        case .adminDisconnected(let id): abandonAdminRequest(id, now: now)
-        case .resumed: resumeAdministration(now: now)
+        case .administer where discovery.standing == .checking && !isStopping,
+            .adminDisconnected where discovery.standing == .checking && !isStopping:
+            heldRequests.append(input)
+        case .administer(let request, let id, let arrival):
+            coordinate(now: now) {
+                membership.accept(request, id: id, arrival: arrival, known: recordedConfiguration, $0)
+            }
+        case .adminDisconnected(let id): coordinate(now: now) { membership.abandonRequest(id, $0) }
+        case .resumed: coordinate(now: now, membership.resume)
         case .joinAnswered(let answer): discover(now: now) { _ in discovery.joinAnswered(answer, now: now) }
         case .probed(let context, let result): probed(context, result, now: now)
-        case .releaseTold(let instance, let told): releaseTold(instance, told, now: now)
+        case .releaseTold(let instance, let version):
+            coordinate(now: now) { membership.releaseReported(version, by: instance, $0) }
         case .connectionClosed(let instance): connectionClosed(instance)
         }
     }
@@ -213,7 +219,7 @@ public final class Replica {
         driveLeadershipTransfer(now: now)
         driveSnapshotTransfers(now: now)
         if discovery.isDue(now: now) { discover(now: now) { discovery.drive($0, now: now) } }
-        if !admission.isRemoved, !isStopping { driveSearch(now: now) }
+        if !limits.isRemoved, !isStopping { driveSearch(now: now) }
         publishAttributes(now: now)
         driveMembership(now: now)
         driveCorruptionCheck(now: now)
@@ -243,8 +249,7 @@ public final class Replica {
         apply(ready.committed, now: now)
         if !unapplied.heldAcknowledgements.isEmpty { releaseAcknowledgements() }
         if !forwards.unapplied.isEmpty { answerAppliedForwards(now: now) }
-        settleReconfiguration(ready.reconfiguration, now: now)
-        settleChange(now: now)
+        settleMembership(ready.reconfiguration, now: now)
         reportLostEntries(ready.lostEntries)
         finishReads(ready, now: now)
         settleTokens(now: now)
@@ -258,8 +263,8 @@ public final class Replica {
         makeSnapshot(now: now)
         settleStateLimit()
         auditVoters(now: now)
-        updateAdmission(now: now)
-        if admission.isRemoved { expireRequests(now: now) }
+        updateLimits(now: now)
+        if limits.isRemoved { expireRequests(now: now) }
         driveHistory(now: now)
         if raft.isLeader { scheduleSessionExpiry(now: now) }
         recordConfiguration()
@@ -272,7 +277,8 @@ public final class Replica {
             requestDeadline(now: now), sealDeadline, snapshots.deadline(now: now),
             snapshotTransfers.deadline(timeoutMilliseconds: settings.snapshotTimeoutMilliseconds))
         let retried = min(
-            storageDeadline, transferAttemptDeadline, publicationDeadline, membershipDeadline,
+            storageDeadline, transferAttemptDeadline, publicationDeadline,
+            membership.isIdle ? .never : membership.deadline(raft),
             corruptionCheckDeadline, tokenKnowledge.deadline, flowControl.deadline, chunks.deadline, history.deadline,
             purge.deadline, archiver.deadline,
             isStopping ? .never : discovery.deadline(hasEntries: raft.log.lastIndex > 0, now: now),
@@ -299,7 +305,7 @@ public final class Replica {
         refusesClients = !servesClients
         wantsSeal = true
         abandonOwnWrites()
-        endAdministration(now: now)
+        coordinate(now: now, membership.endRequests)
         prepareTransfer(now: now)
     }
 

@@ -1,10 +1,10 @@
-public import PeerProtocol
-public import Raft
+import PeerProtocol
+import Raft
 
 /// An operator's request at the node that has received it, until it is answered
 /// (docs/internals/membership.md#administrative-requests).
-public struct PendingAdminRequest: Sendable {
-    public enum State: Sendable, Equatable {
+struct PendingAdminRequest: Sendable {
+    enum State: Sendable, Equatable {
         /// Until the next attempt, or until there is a leader.
         case waiting(until: Instant)
         /// This leader was asked, in the message with this number.
@@ -13,23 +13,23 @@ public struct PendingAdminRequest: Sendable {
         case queued
     }
 
-    public let id: UInt64
+    let id: UInt64
     /// It changes only before an attempt.
-    public var request: AdminRequest
+    var request: AdminRequest
     /// The deadlines for a leader to take it, and for its answer.
     private let begin: Instant
-    public let end: Instant
+    let end: Instant
     /// True if it removes a node that was a member when the request came.
-    public let removesMember: Bool
-    public private(set) var state = State.waiting(until: .zero)
+    let removesMember: Bool
+    private(set) var state = State.waiting(until: .zero)
     /// True if it has waited through a stall of this node. It gets no further attempt.
-    public internal(set) var hasStalled = false
+    var hasStalled = false
     /// The number of leaders that were asked, this node included.
-    public private(set) var tries = 0
+    private(set) var tries = 0
     /// The number of those attempts that may have changed the members, or may still do so.
     private var openTries = 0
 
-    public init(id: UInt64, _ request: AdminRequest, begin: Instant, end: Instant, removesMember: Bool) {
+    init(id: UInt64, _ request: AdminRequest, begin: Instant, end: Instant, removesMember: Bool) {
         self.id = id
         self.request = request
         self.begin = begin
@@ -37,23 +37,23 @@ public struct PendingAdminRequest: Sendable {
         self.removesMember = removesMember
     }
 
-    public var deadline: Instant { tries == 0 ? begin : end }
+    var deadline: Instant { tries == 0 ? begin : end }
 
     /// - Parameter state: `.asked` or `.queued`.
-    public mutating func beginAttempt(_ state: State) {
+    mutating func beginAttempt(_ state: State) {
         self.state = state
         tries += 1
         openTries += 1
     }
 
     /// - Parameter wasUnsent: true if the last attempt has never left this node.
-    public mutating func wait(until time: Instant, wasUnsent: Bool = false) {
+    mutating func wait(until time: Instant, wasUnsent: Bool = false) {
         state = .waiting(until: time)
         if wasUnsent { openTries -= 1 }
     }
 
     /// The answer to the operator after this response of a leader; `nil` if the request is to be retried.
-    public func result(after response: AdminResponse) -> AdminResponse? {
+    func result(after response: AdminResponse) -> AdminResponse? {
         guard case .refused(let refusal) = response else { return response }
         switch refusal.code {
         case .notLeader: return nil
@@ -67,7 +67,7 @@ public struct PendingAdminRequest: Sendable {
     }
 
     /// The answer if the request ends without a leader's response.
-    public func failure(_ refusal: AdminRefusal) -> AdminResponse {
+    func failure(_ refusal: AdminRefusal) -> AdminResponse {
         tries == 0 ? .refused(refusal) : Self.unknown(refusal.message)
     }
 

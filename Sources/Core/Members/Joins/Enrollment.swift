@@ -1,13 +1,13 @@
 import Bytes
-public import PeerProtocol
-public import Raft
+import PeerProtocol
+import Raft
 
 /// The leader's exchange with a node that is to join: it identifies the node, has it connect back, and invites it if
 /// necessary (docs/internals/membership.md#invitations). The invitation comes last, because only that changes the node.
 ///
 /// It begins with a hello. One request is in flight at a time, and its result yields the next ``Step``.
-public struct Enrollment: Sendable {
-    public enum Step: Sendable, Equatable {
+struct Enrollment: Sendable {
+    enum Step: Sendable, Equatable {
         /// Send another hello after ``pauseMilliseconds``.
         case pause
         case check(JoinCheck, InstanceID)
@@ -23,12 +23,12 @@ public struct Enrollment: Sendable {
         case invitation
     }
 
-    public static let pauseMilliseconds: UInt64 = 50
+    static let pauseMilliseconds: UInt64 = 50
     /// A restart may lose one response.
     private static let maximumFailures = 4
 
     private let nodeID: String
-    public let address: String
+    let address: String
     private let asLearner: Bool
     private let leader: PeerSpecification
     private var inFlight = Request.hello
@@ -38,7 +38,7 @@ public struct Enrollment: Sendable {
     /// - Invariant: below ``maximumFailures`` while a request is in flight.
     private var failures = 0
 
-    public init(nodeID: String, address: String, asLearner: Bool, leader: PeerSpecification) {
+    init(nodeID: String, address: String, asLearner: Bool, leader: PeerSpecification) {
         self.nodeID = nodeID
         self.address = address
         self.asLearner = asLearner
@@ -46,12 +46,12 @@ public struct Enrollment: Sendable {
     }
 
     /// The message for a join whose time is up; `nil` if the node is not the cause.
-    public var delay: String? {
+    var delay: String? {
         isInvited ? "the node was invited, but has not restarted in time: check its log, and retry" : obstacle
     }
 
     /// - Parameter members: the leader's configuration.
-    public mutating func answered(_ response: PeerResponse, members: Configuration) -> Step {
+    mutating func answered(_ response: PeerResponse, members: Configuration) -> Step {
         switch takeRequest() {
         case .hello: return identified(by: response, members)
         case .callback(let next):
@@ -63,7 +63,7 @@ public struct Enrollment: Sendable {
         }
     }
 
-    public mutating func failed(_ reason: String, members: Configuration) -> Step {
+    mutating func failed(_ reason: String, members: Configuration) -> Step {
         switch takeRequest() {
         case .hello:
             guard !isInvited else { return .pause }

@@ -1,10 +1,10 @@
 import Bytes
-public import PeerProtocol
-public import Raft
+import PeerProtocol
+import Raft
 
 /// Decides what to send to a node that has a member's ID and address, but a cluster of its own
 /// (docs/internals/membership.md#second-clusters).
-public struct Reminders: Sendable {
+struct Reminders: Sendable {
     /// The least time between two reminders to one node.
     private static let intervalMilliseconds: UInt64 = 1_000
     /// The time in which a node that was cut off learns of its removal: a few rounds of pings.
@@ -13,15 +13,15 @@ public struct Reminders: Sendable {
     /// The last node that was reminded at each member's address. Never iterated.
     private var last: [Member.Number: (instance: InstanceID, next: Instant)] = [:]
     /// True once this process has known a leader.
-    public var hasHadLeader = false
+    var hasHadLeader = false
 
-    public init() {}
+    init() {}
 
     /// The requests that are due for the node that has responded in place of `member`.
     /// - Parameters:
     ///   - address: this node's.
     ///   - unconfirmed: the other voters that do not confirm this node's membership; empty on a leader.
-    public mutating func requests(
+    mutating func requests(
         for node: PeerHeader, at member: Member, of members: Configuration, address: String, unconfirmed: [Member],
         _ sightings: Sightings, now: Instant
     ) -> [PeerRequest.Body] {

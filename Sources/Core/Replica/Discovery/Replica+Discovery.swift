@@ -10,7 +10,7 @@ extension Replica {
     var discoveryView: Discovery.View {
         var view = Discovery.View(
             raft, lastApplied: stateMachine.lastApplied, isStopping: isStopping,
-            isAdministering: !administration.requests.isEmpty)
+            isAdministering: membership.hasRequests)
         view.isUnused =
             stateMachine.contentBytes == 0 && stateMachine.lastApplied == raft.log.lastIndex
             && (raft.hasCommittedInTerm || raft.leader != nil && freshness.hasCaughtUp)

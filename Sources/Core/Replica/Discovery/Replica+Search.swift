@@ -22,7 +22,7 @@ extension Replica {
         guard raft.log.lastIndex > 0 else { return }
         if raft.leader != nil {
             leaderSeen = now
-            membership.reminders.hasHadLeader = true
+            membership.noteLeader()
         }
         if now >= reported.copiesEnd { reported.copies = nil }
         recordMoves(now: now)
@@ -46,7 +46,7 @@ extension Replica {
 
     /// Writes new addresses into the configuration. One entry may hold those of all members, since it changes no majority.
     private func recordMoves(now: Instant) {
-        guard addressBook.knowsMoves, raft.isLeader, raft.canReconfigure, membership.current == nil,
+        guard addressBook.knowsMoves, raft.isLeader, raft.canReconfigure, !membership.isChanging,
             let next = raft.configuration.movingPastVacancies(addressBook.moves(in: raft.configuration))
         else { return }
         let moved = next.members.filter { $0.address != raft.configuration[$0.number]?.address }

@@ -2,6 +2,7 @@ import Bytes
 import Chunks
 import Diagnostics
 import Links
+import Members
 import PeerProtocol
 import Raft
 import StateMachine
@@ -79,7 +80,7 @@ extension Replica {
 
     /// Hands over to a voter that is better placed. With every round of pings.
     func drivePlacement(now: Instant) {
-        guard raft.canReconfigure, membership.current == nil,
+        guard raft.canReconfigure, !membership.isChanging,
             let (number, reason) = leadershipTransfer.placement.takeMove(
                 of: condition(now: now), needsSpace: archiver.obstacle != nil && !archiver.hasSpace,
                 in: raft.currentTerm,
@@ -115,22 +116,12 @@ extension Replica {
 // MARK: For an operator
 
 extension Replica {
-    func transfer(to name: String, now: Instant) {
-        guard let member = raft.configuration.member(calledBy: name) else {
-            let voters = raft.configuration.voters.map(\.name).joined(separator: ", ")
-            return refuseChange(.conflict, "there is no member \(name); the voters are \(voters)", now: now)
-        }
+    /// Begins a transfer to a voter, or keeps leadership here if the voter is this node.
+    /// - Returns: the reason why the voter cannot lead now; `nil` on success.
+    func transferLeadership(to member: Member, now: Instant) -> String? {
         if member.instance == identity.instance {
             leadershipTransfer.placement.pin(in: raft.currentTerm, now: now)
-            return endChange(.done, now: now)
-        }
-        guard !member.isLearner else {
-            return refuseChange(
-                .conflict, "\(name) is a learner, and only a voter can lead. Join it as a voter first", now: now)
-        }
-        if let instance = member.instance, raft.corrupt.contains(instance) {
-            return refuseChange(
-                .conflict, "the state of \(name) differs from the majority's: it cannot lead", now: now)
+            return nil
         }
         // An attempt would stop writes until it has failed.
         if links[member.instance]?.isDelayed(now: now) == true,
@@ -138,32 +129,16 @@ extension Replica {
             progress.matchIndex < raft.commitIndex, let bytes = backlogBytes(progress),
             bytes > raft.uncommittedBytes + settings.raft.maxBytesPerAppend
         {
-            let reason: String =
-                "it lacks \(Printable.size(bytes)) of the log, on a slow link. Wait until it has caught up"
-            return refuseChange(.unavailable, "\(name) cannot lead now: \(reason)", now: now)
+            return "it lacks \(Printable.size(bytes)) of the log, on a slow link. Wait until it has caught up"
         }
         raft.step(.transfer(to: member.number), now: now)
         guard raft.transferTarget == member.number else {
             let state = reachability.describe(address(of: member), now: now, settings: settings.raft)
             let isReachable = reachability.isReachable(address(of: member), now: now, settings: settings.raft)
-            let reason = isReachable ? "it does not acknowledge heartbeats" : "it is \(state)"
-            return refuseChange(.unavailable, "\(name) cannot lead now: \(reason), or its disk is full", now: now)
+            return "\(isReachable ? "it does not acknowledge heartbeats" : "it is \(state)"), or its disk is full"
         }
         // It precedes the heartbeat of this transfer on the same connection.
         ping(member, announcing: .byOperator, now: now)
-        report(.info, "transferring leadership to \(name)")
-        membership.current?.step = .transferring(member, raft.currentTerm)
-    }
-
-    func settleTransfer(to target: Member, in term: Term, now: Instant) {
-        guard let leader = raft.leader else { return }
-        if leader.instance == target.instance { return endChange(.done, now: now) }
-        if raft.currentTerm == term, raft.isLeader, raft.transferTarget == target.number { return }
-        // A target that was told may have led meanwhile, or may still start its election.
-        guard raft.handoverTerm < term else {
-            let reason = "\(target.name) was told to take over, but \(leader) is the leader"
-            return refuseChange(.timeout, "the outcome is unknown: \(reason). It is safe to retry", now: now)
-        }
-        refuseChange(.unavailable, "\(target.name) did not take over: \(leader) is the leader. Try again", now: now)
+        return nil
     }
 }

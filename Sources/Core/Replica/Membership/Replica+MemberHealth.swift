@@ -25,7 +25,7 @@ extension Replica {
         // The healer reports those that respond with another disk.
         let new = silent.filter {
             !reported.silent.contains($0.number)
-                && membership.healer.sightings[$0.number, now: now]?.kind ?? .stranger == .stranger
+                && membership.sightings[$0.number, now: now]?.kind ?? .stranger == .stranger
         }
         if !new.isEmpty {
             let trouble = Trouble.silent(new.map(\.name), outlook: redundancy(now: now)?.outlook)
@@ -98,8 +98,8 @@ extension Replica {
             status.isSteady = link?.health.isSteady(now: now) ?? false
             let oneWay: Trouble? = raft.isLeader && link?.health.isOneWay(now: now) == true ? .oneWay(member.name) : nil
             status.diagnosis =
-                view.flatMap { membership.healer.diagnosis(of: member, $0, now: now) }
-                ?? oneWay ?? membership.healer.sightings.applicant(for: member, now: now)
+                view.flatMap { membership.diagnosis(of: member, $0, now: now) }
+                ?? oneWay ?? membership.sightings.applicant(for: member, now: now)
             return status
         }
     }

@@ -48,7 +48,7 @@ extension Replica {
         guard now >= purge.deadline else { return }
         updateShippingHold(now: now)
         var isBusy = false
-        if !isStopping, !admission.isRemoved {
+        if !isStopping, !limits.isRemoved {
             schedulePurge(now: now, wallClock: wallClock)
             driveErasure(now: now)
             isBusy = !isCorrupt && reclaimSpace(now: now) || stateMachine.purges.isRequested

@@ -50,7 +50,7 @@ extension Replica {
         // The reason is the same for all of them, and there may be thousands.
         lazy var reason = unavailability(now: now)
         lazy var lag = freshness.awaited == nil ? nil : staleness(now: now)
-        let limit: Instant = admission.isRemoved && forwards.inFlight.isEmpty && unapplied.isEmpty ? .never : now
+        let limit: Instant = limits.isRemoved && forwards.inFlight.isEmpty && unapplied.isEmpty ? .never : now
         while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= limit {
             writes.deadlines.removeFirst()
             guard let write = writes.waiting[oldest.number] else { continue }

@@ -8,7 +8,7 @@ extension Replica {
     /// Appends the commands that other nodes have forwarded, in the turn in which they arrive.
     func proposeForwarded(now: Instant, wallClock: UInt64) {
         // While proposals are deferred, the next leader is known soon: the commands wait for it.
-        guard !forwards.arrived.isEmpty, !Admission.defersProposals(&raft) else { return }
+        guard !forwards.arrived.isEmpty, !CachedLimits.defersProposals(&raft) else { return }
         let arrived = forwards.arrived
         forwards.arrived.removeAll(keepingCapacity: true)
         for batch in arrived {
@@ -59,7 +59,7 @@ extension Replica {
     private func awaitsSpace(_ propose: Propose, since start: Instant, now: Instant) -> Bool {
         if awaitsSnapshot { return mayAwaitSpace(since: start, now: now) }
         let growth = propose.commands.reduce(0) { max($0, $1.count) }
-        return admission.contentBytes + backlog + growth > admission.stateLimit && requestSpace(for: growth)
+        return limits.contentBytes + backlog + growth > limits.stateLimit && requestSpace(for: growth)
             && mayAwaitSpace(since: start, now: now)
     }
 

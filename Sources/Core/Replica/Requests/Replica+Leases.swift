@@ -165,7 +165,7 @@ extension Replica {
         if let index = propose(.lease(.expire(ended, term: raft.currentTerm)), now: now, wallClock: wallClock) {
             leases.expiry = (index, Set(ended.map(\.token)))
         } else {
-            let isDeferred = Admission.defersProposals(&raft)
+            let isDeferred = CachedLimits.defersProposals(&raft)
             next = reading.advanced(
                 byMilliseconds: isDeferred ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds)
         }

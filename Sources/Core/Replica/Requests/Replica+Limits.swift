@@ -9,9 +9,9 @@ import StateMachine
 // The limits that a leader checks before it logs a write: a majority must have disk space, and the state must not become too large.
 // Afterwards it would be too late, since an entry in the log may be committed.
 
-/// The facts that every request is held against. They change only with the state and the configuration, so they are found once a turn: a look at all
-/// members costs as much as the rest of taking a request.
-struct Admission {
+/// The limits that every request is checked against. They change only with the state and the configuration, so they
+/// are computed once a turn: examining all members costs as much as the rest of accepting a request.
+struct CachedLimits {
     /// The state and the configuration of these facts.
     struct Basis: Equatable {
         var lastApplied: LogIndex
@@ -56,17 +56,17 @@ extension Operation {
 }
 
 extension Replica {
-    /// Finds what the requests of the next turn are held against, if it may have changed.
-    func updateAdmission(now: Instant) {
-        let basis = Admission.Basis(
+    /// Recomputes the limits for the next turn's requests, if they may have changed.
+    func updateLimits(now: Instant) {
+        let basis = CachedLimits.Basis(
             lastApplied: stateMachine.lastApplied, commitIndex: raft.commitIndex,
             configuration: raft.configurationPosition)
-        guard admission?.basis != basis else { return }
-        admission = Admission(
-            basis: basis, isRemoved: Admission.isRemoved(&raft),
+        guard limits?.basis != basis else { return }
+        limits = CachedLimits(
+            basis: basis, isRemoved: CachedLimits.isRemoved(&raft),
             contentBytes: stateMachine.contentBytes,
             stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
-        if discovery.standing != .member || admission.isRemoved { discover(now: now, discovery.noteLog) }
+        if discovery.standing != .member || limits.isRemoved { discover(now: now, discovery.noteLog) }
     }
 
     /// The voters that are known to have no space, this node among them.
@@ -102,7 +102,7 @@ extension Replica {
     }
 
     /// The part of the state's limit that new jobs leave free, in bytes, so that their handlers can still write.
-    private var jobReserve: Int { Int(clamping: min(admission.stateLimit, 1 << 60) / 10) }
+    private var jobReserve: Int { Int(clamping: min(limits.stateLimit, 1 << 60) / 10) }
 
     /// The reason why an operation may not enlarge the state; `nil` if it may.
     func quotaRefusal(of operation: Operation) -> QuotaRefusal? {
@@ -110,17 +110,17 @@ extension Replica {
         let growth =
             operation.byteCount + reserve
             + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
-        let size: UInt64 = UInt64(admission.contentBytes + backlog + growth)
-        guard size > admission.stateLimit, stateMachine.mayGrow(by: operation) else { return nil }
+        let size: UInt64 = UInt64(limits.contentBytes + backlog + growth)
+        guard size > limits.stateLimit, stateMachine.mayGrow(by: operation) else { return nil }
         return requestSpace(for: growth) ? .archiving : quotaRefusal(of: operation, growingTo: size)
     }
 
     /// The answer to ``Query/dryRun(_:)``. Only the leader knows the members' disk space, so that is not checked.
     func dryRun(_ operation: Operation) -> Answer {
-        // `admission` lacks the entries that were applied in this turn.
+        // `limits` lacks the entries that were applied in this turn.
         let size: UInt64 = UInt64(stateMachine.contentBytes + operation.byteCount)
-        if size > admission.stateLimit, stateMachine.mayGrow(by: operation),
-            !archiver.canMakeSpace(for: operation.byteCount, in: stateMachine, limit: admission.stateLimit),
+        if size > limits.stateLimit, stateMachine.mayGrow(by: operation),
+            !archiver.canMakeSpace(for: operation.byteCount, in: stateMachine, limit: limits.stateLimit),
             case .full(let reason) = quotaRefusal(of: operation, growingTo: size)
         {
             return .failed(.quotaExceeded(reason: reason))
@@ -134,15 +134,15 @@ extension Replica {
     /// - Parameter size: of the state with the operation, in bytes. It exceeds the limit.
     private func quotaRefusal(of operation: Operation, growingTo size: UInt64) -> QuotaRefusal? {
         // The old entries of a log stay until its smaller replacement is complete.
-        let excess: UInt64 = size - admission.stateLimit
-        if excess <= admission.stateLimit / 2, stateMachine.shrinksLog(by: operation) { return nil }
+        let excess: UInt64 = size - limits.stateLimit
+        if excess <= limits.stateLimit / 2, stateMachine.shrinksLog(by: operation) { return nil }
         let cause =
             operation.addsJobs
             ? "; new jobs leave a tenth of it free" : archiver.reasonForFullState(stateMachine).map { "; \($0)" } ?? ""
         return .full(
             reason: """
-                the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \
-                \(admission.stateLimit)\(cause); deletes always work
+                the state has \(limits.contentBytes) bytes, and the smallest --max-state-size of the members is \
+                \(limits.stateLimit)\(cause); deletes always work
                 """)
     }
 
@@ -158,7 +158,7 @@ extension Replica {
     func quotaRefusal(ofCommand bytes: [UInt8]) -> QuotaRefusal? {
         // Only commands that arrive while the state is nearly full are decoded. A short one may copy the longest list of chunks.
         let growth = bytes.count + jobReserve + Manifest.maximumChunks * Manifest.chunkOverhead
-        guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
+        guard UInt64(limits.contentBytes + backlog + growth) > limits.stateLimit,
             // discarded: what cannot be read is invalid when it is applied, and adds nothing
             let command = try? Command.decode(bytes)
         else { return nil }

@@ -24,6 +24,6 @@ extension Replica {
         stateLimit = limit
         publication.attributes = publication.make?(limit)
         // It is found anew at the end of the turn.
-        admission = nil
+        limits = nil
     }
 }

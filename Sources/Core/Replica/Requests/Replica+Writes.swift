@@ -201,7 +201,7 @@ extension Replica {
         guard writes.hasQueued else { return }
         if raft.isLeader {
             // During a transfer the next leader is known soon, and a corrupt leader hands over.
-            if !Admission.defersProposals(&raft), !isCorrupt { proposeQueued(now: now, wallClock: wallClock) }
+            if !CachedLimits.defersProposals(&raft), !isCorrupt { proposeQueued(now: now, wallClock: wallClock) }
         } else if let leader = raft.leader, let address = address(of: leader.instance) {
             forwardQueued(to: leader, at: address, now: now)
         }
@@ -273,7 +273,7 @@ extension Replica {
     /// Appends a command that only this leader may give.
     /// - Returns: the index of its entry; `nil` if it may not be logged now.
     func propose(_ operation: Operation, now: Instant, wallClock: UInt64) -> LogIndex? {
-        guard !Admission.defersProposals(&raft), !isCorrupt, operation.requiredFormat <= stateMachine.diskFormat,
+        guard !CachedLimits.defersProposals(&raft), !isCorrupt, operation.requiredFormat <= stateMachine.diskFormat,
             refusal(of: operation, spaceRefusal) == nil
         else { return nil }
         proposals.proposed.append(.leader)

@@ -128,9 +128,9 @@ extension Replica {
     func recordConfiguration() {
         guard !discovery.isDiscarding else { return }
         // Most turns end here without a look at the members.
-        let place = raft.configurationPosition
-        if place != recordedPlace, raft.log.lastIndex > 0 {
-            recordedPlace = place
+        let position = raft.configurationPosition
+        if position != recordedPosition, raft.log.lastIndex > 0 {
+            recordedPosition = position
             recordMembers(raft.configuration)
         }
         guard raft.isFormed else { return }

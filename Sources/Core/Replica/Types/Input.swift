@@ -82,12 +82,7 @@ public enum SendContext: Sendable, Equatable {
     case search(address: String)
     /// A chunk of the snapshot transfer with this number.
     case snapshot(Member.Number, transfer: UInt64)
-    /// An operator's request on its way to the leader.
-    case administer(UInt64)
-    /// A hello or a join check, to a node that is to join.
-    case dial(UInt64)
-    /// An invitation to a node that is to become a member.
-    case invite(UInt64)
+    case membership(MembershipCoordinator.Purpose)
     /// An invitation, a request to suspend or a withdrawal, to the node at a member's address. The result is ignored.
     case reminder
     /// The question about chunks with this number.
@@ -97,24 +92,6 @@ public enum SendContext: Sendable, Equatable {
     /// A ping, and this node's member number in it.
     case ping(InstanceID, from: Member.Number, sentAt: Instant)
     case linkCheck(InstanceID)
-}
-
-/// The reason why a request to another node has no answer.
-public enum SendFailure: Sendable, Equatable {
-    /// It never left: the peer cannot have seen it.
-    case notSent(reason: String)
-    /// It may have arrived.
-    case lost(reason: String)
-    /// The peer has rejected it, because it is still reading its directory.
-    case starting(reason: String)
-
-    var isStarting: Bool { if case .starting = self { true } else { false } }
-
-    public var reason: String {
-        switch self {
-        case .notSent(let reason), .lost(let reason), .starting(let reason): reason
-        }
-    }
 }
 
 /// The leader whose port is probed, in its term.

@@ -65,6 +65,14 @@ extension Operation {
         }
     }
 
+    /// True if it adds heap contents or a pack, which a majority of the voters must hold.
+    public var isUpload: Bool {
+        switch contentsCommand {
+        case .put, .archive: true
+        default: false
+        }
+    }
+
     /// A put of contents, completed by what only the end of its upload tells. Other operations stay as they are.
     public func storing(_ chunks: [Chunk], digest: ContentDigest?, _ promise: ContentsCommand.Promise) -> Operation {
         switch self {
