@@ -27,7 +27,7 @@ extension Replica {
     func driveChunks(now: Instant, wallClock: UInt64) {
         if now >= chunks.deadline {
             budget?.begin("maintenance of heap contents")
-            if !receiver.isPreparing { chunks.cancelRebase() }
+            if !receiver.isLoading, !receiver.isReady { chunks.cancelRebase() }
             stepChunks(.tick, now: now)
             budget?.begin("replication")
         }

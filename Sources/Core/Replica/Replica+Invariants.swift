@@ -13,7 +13,7 @@ extension Replica {
         func require(_ holds: Bool, _ relation: StaticString) { if !holds { broken = broken ?? relation } }
 
         let applied = stateMachine.lastApplied
-        let snapshot = receiver.isInstalling ? receiver.key?.position.index ?? 0 : snapshots.newestIndex
+        let snapshot = receiver.isInstalling ? receiver.index : snapshots.newestIndex
         let queuedEnd = disk.entries.last?.index ?? disk.truncateAfter?.index ?? log.lastPosition.index
         require(snapshot <= applied, "the state includes the snapshot")
         require(applied <= raft.commitIndex, "only committed entries are applied")

@@ -53,7 +53,7 @@ extension Replica {
             effects.append(.send(request, to: address(of: voter), .check, .linkCheck(instance)))
         }
         let finding = Succession.examine(raft, links, confirmation, now: now) { member in
-            snapshotTransfers.all.first { $0.member == member }?.lastAdvance
+            sender.transfers.first { $0.member == member }?.lastAdvance
         }
         guard leadershipTransfer.succession.takeResignation(for: finding?.failure, in: raft.currentTerm, now: now),
             let finding, let successor = raft.configuration[finding.successor]
@@ -110,6 +110,6 @@ extension Replica {
         links.noteSlowTransfer(with: instance, isCongested: isCongested, now: now)
         raft.step(.congested(instance), now: now)
         if channel == .fetch { chunks.noteFetchProgress(of: member.number, now: now) }
-        if channel == .bulk { snapshotTransfers.noteProgress(of: member.number, now: now) }
+        if channel == .bulk { sender.noteProgress(of: member.number, now: now) }
     }
 }

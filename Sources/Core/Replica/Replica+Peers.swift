@@ -64,7 +64,8 @@ extension Replica {
         case .propose(let propose):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             forwards.arrived.append((propose, request.header, token: token, at: now))
-        case .installSnapshot(let chunk): handleInstallSnapshot(chunk, header: request.header, token: token, now: now)
+        case .installSnapshot(let chunk):
+            receiveSnapshotChunk(SnapshotReceiver.Request(chunk: chunk, header: request.header, token: token), now: now)
         case .leaseTime(let lease):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             tellLeaseTime(of: lease, to: request.header, token: token, now: now)
@@ -195,10 +196,9 @@ extension Replica {
         case (.refused(let refusal), .consensus(let member)), (.refused(let refusal), .append(let member)):
             stepEngine(.refused(refusal), from: member)
         case (.timeoutNow, .consensus): break
-        case (.installSnapshot(let answer), .snapshot(let member, let transfer)):
-            receiveSnapshotAnswer(answer, header: response.header, member: member, transfer: transfer, now: now)
-        case (.refused, .snapshot(let member, let transfer)):
-            snapshotSendFailed(member, transfer: transfer, now: now)
+        case (.installSnapshot(let answer), .snapshot(_, let transfer)):
+            updateSender(now: now) { $0.received(answer, header: response.header, transfer: transfer, $1) }
+        case (.refused, .snapshot(_, let transfer)): sender.sendFailed(transfer: transfer, now: now)
         case (.leaseTime(let milliseconds), .leaseTime(let request)): answer(.leaseTime(milliseconds), to: request)
         case (.chunks(let answer), .chunks(let number)): stepChunks(.response(answer, id: number), now: now)
         case (.administer, .membership(let purpose)):
@@ -241,7 +241,7 @@ extension Replica {
                 ? .starting(failure.reason) : .failure(failure.reason)
             discover(now: now) { discovery.ended(query, result, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
-        case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
+        case .snapshot(_, let transfer): sender.sendFailed(transfer: transfer, now: now)
         case .membership(let purpose): coordinate(now: now) { membership.failed(purpose, failure, $0) }
         case .leaseTime(let request):
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)

@@ -38,10 +38,10 @@ extension Replica {
         if !acceptsWrites, let reason = upgradeObstacle(to: .oldestWritable), raft.isLeader {
             troubles.append(.upgradeWaits(reason: reason))
         }
-        if let trouble = purge.trouble { troubles.append(trouble) }
+        if let trouble = purges.trouble { troubles.append(trouble) }
         if let others = discovery.otherClusters(discoveryView) { troubles.append(others) }
         if let reason = snapshotTrouble {
-            let lacksSpace = snapshots.trouble != nil || receiver.trouble?.lacksSpace == true
+            let lacksSpace = snapshots.trouble != nil || receiver.lacksSpace
             troubles.append((lacksSpace ? Trouble.notCompacted : Trouble.invalidSnapshot)(identity.nodeID, reason))
         }
         guard raft.isLeader else { return troubles }
@@ -95,8 +95,8 @@ extension Replica {
         status.committedMembers = raft.committedConfiguration.configuration.members
         status.isSuspended = discovery.isSuspended
         status.removedDisks = stateMachine.removedDisks
-        status.purge = purge.status
-        status.purge.packObstacle = purge.packs.obstacle
+        status.purge = purges.status
+        status.purge.packObstacle = purges.packObstacle
         return status
     }
 

@@ -31,7 +31,7 @@ public final class Replica {
     var disk = DiskQueue()
     var storage = Storage()
     var snapshots: Snapshots
-    var snapshotTransfers = SnapshotTransfers()
+    var sender: SnapshotSender
     var receiver = SnapshotReceiver()
     public let chunks: ChunkStore
     let discovery: Discovery
@@ -47,7 +47,7 @@ public final class Replica {
     var flowControl: FlowControl
     var freshness = Freshness()
     var tokenKnowledge = TokenKnowledge()
-    var leases = LeaseCountdowns()
+    var leases = LeaseManager()
     var reachability = Reachability()
     var links: LinkMonitor = LinkMonitor()
 
@@ -79,8 +79,8 @@ public final class Replica {
     var proposedFormat = DiskFormat.v2
     var history: HistoryUpkeep = HistoryUpkeep()
     var sessionExpiry: SessionExpiry = SessionExpiry()
-    var purge: PurgeUpkeep = PurgeUpkeep()
-    var cleanup: Cleanup = Cleanup()
+    var purges: PurgeCoordinator
+    var shippingHold = ShippingHold()
     var archiver: Archiver
     /// The limits that requests are checked against. `init` sets it last, so it is never `nil` afterwards.
     var limits: CachedLimits!
@@ -102,7 +102,9 @@ public final class Replica {
         state = SharedState(start.stateMachine)
         chunks = ChunkStore(start.chunks, identity: start.identity, settings: settings.chunks)
         archiver = Archiver(store: chunks)
+        purges = PurgeCoordinator(chunks: chunks)
         snapshots = Snapshots(start.snapshot)
+        sender = SnapshotSender(settings)
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
             configurations: start.configurations, commitIndex: start.commitIndex, wasMember: start.wasRemoved,
@@ -160,12 +162,15 @@ public final class Replica {
             diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
         case .chunkJobDone(let id, let result): stepChunks(.jobDone(result, id: id), now: now)
-        case .leftoversFound(let paths): leftoversFound(paths)
+        case .leftoversFound(let paths): purges.leftoversFound(paths)
         case .snapshotWritten(let result): snapshotWritten(result, now: now)
         case .snapshotNotWritten(let id, let reason, let freeBytes):
             noteLackOfSpace(reportedFreeBytes: freeBytes)
             snapshotNotWritten(id, reason: reason, now: now)
-        case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
+        case .snapshotLoaded(let id, let result):
+            updateReceiver(now: now) {
+                $0.loaded(id, result, cluster: raft.clusterID, lastApplied: stateMachine.lastApplied)
+            }
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
         case .administer where discovery.standing == .checking && !isStopping,
             .adminDisconnected where discovery.standing == .checking && !isStopping:
@@ -274,13 +279,12 @@ public final class Replica {
 
     private func nextDeadline(of ready: Ready, now: Instant) -> Instant {
         let own = min(
-            requestDeadline(now: now), sealDeadline, snapshots.deadline(now: now),
-            snapshotTransfers.deadline(timeoutMilliseconds: settings.snapshotTimeoutMilliseconds))
+            requestDeadline(now: now), sealDeadline, snapshots.deadline(now: now), sender.deadline)
         let retried = min(
             storageDeadline, transferAttemptDeadline, publicationDeadline,
             membership.isIdle ? .never : membership.deadline(raft),
             corruptionCheckDeadline, tokenKnowledge.deadline, flowControl.deadline, chunks.deadline, history.deadline,
-            purge.deadline, archiver.deadline,
+            purges.deadline, archiver.deadline,
             isStopping ? .never : discovery.deadline(hasEntries: raft.log.lastIndex > 0, now: now),
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.

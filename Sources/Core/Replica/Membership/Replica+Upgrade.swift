@@ -66,7 +66,7 @@ extension Replica {
     /// The format of the upgrade entry that is due at this leader.
     private var dueFormat: DiskFormat? {
         // Only with an entry of its own term has it applied every committed announcement.
-        guard stateMachine.diskFormat < formatLimit, hasAppliedOwnEntry,
+        guard stateMachine.diskFormat < formatLimit, stateMachine.position.term == raft.currentTerm,
             mayAttempt(.upgrade)
         else { return nil }
         return [formatLimit, .oldestWritable].first { $0 > stateMachine.diskFormat && awaitedMembers(for: $0).isEmpty }

@@ -109,7 +109,7 @@ extension Replica {
             freshness.asked(isDistant: true, now: now)
             let ids = reads.queue.takeAll()
             let renewed = reads.mayRenew ? ids.flatMap(renewedLeases) : []
-            let ending = renewLeases(renewed + reads.fromPeers.flatMap(\.leases), now: now)
+            let ending = leases.renew(renewed + reads.fromPeers.flatMap(\.leases), now: now)
             let sources = ids.map(PendingReads.Source.client) + reads.fromPeers
             (reads.fromPeers, reads.mayRenew) = ([], false)
             reads.rounds[reads.nextRound] = PendingReads.Round(sources: sources, ending: ending, since: now)

@@ -20,18 +20,12 @@ extension Replica {
     /// Installs a snapshot that is ready, if it is still needed.
     /// - Returns: true if the disk is busy with it now
     func startInstall(now: Instant) -> Bool {
-        guard case .ready(let prepared) = receiver.phase, !disk.holdsHardState else {
-            return false
-        }
+        guard receiver.isReady, !disk.holdsHardState else { return false }
         budget?.begin("installing a snapshot")
+        guard let prepared = updateReceiver(now: now, { $0.beginInstall(raft) }) else { return false }
         let state = prepared.loaded.stateMachine
-        guard raft.needsSnapshot(at: state.position) else {
-            discardReceived()
-            return false
-        }
         // These acknowledgements are of entries that are void now.
         emit(disk.abandonEntries().compactMap(Replica.void))
-        receiver.phase = .installing
         startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
         chunks.install(prepared.ledger, rebasedOn: state)
@@ -93,14 +87,8 @@ extension Replica {
 
     /// The snapshot and the log behind it are durable.
     func snapshotInstalled(now: Instant) {
-        guard let key = receiver.key else { invariantFailure("a snapshot was installed that nobody sent") }
-        receiver.reset()
-        receiver.hasFile = false
-        receiver.trouble = nil
-        snapshots.replaceNewest(
-            by: Snapshots.Stored(
-                position: key.position, path: SnapshotFile.path(of: key.position, isReceived: true), size: key.size,
-                checksum: key.checksum))
-        report(.info, "installed the leader's snapshot of index \(key.position.index)")
+        let stored = receiver.finishInstall()
+        snapshots.replaceNewest(by: stored)
+        report(.info, "installed the leader's snapshot of index \(stored.position.index)")
     }
 }

@@ -13,20 +13,16 @@ extension Replica {
     /// The reason why the log does not become shorter, or why this node cannot take the leader's snapshot; `nil` if all is well.
     public var snapshotTrouble: String? { snapshots.trouble ?? receiverTrouble }
 
-    /// The reason why this node cannot take the leader's snapshot. It is void once the node applies entries again, since another leader
-    /// may have the log that it lacks.
-    var receiverTrouble: String? {
-        receiver.trouble.flatMap { stateMachine.lastApplied > $0.lastApplied ? nil : $0.reason }
-    }
+    private var receiverTrouble: String? { receiver.obstacle(lastApplied: stateMachine.lastApplied) }
 
     /// True if a purge, a follower, a full disk or a shutdown waits for a snapshot or for the removal of old files.
     /// The owner must then not pace them.
     public var isCompactionUrgent: Bool {
-        let isErasing = if case .log = purge.erasure?.stage { true } else { cleanup.target != nil }
         // An abandoned transfer leaves its file behind, also after the node has caught up from the log.
-        let isReceiving = receiver.isInstalling || receiver.key?.position.index ?? 0 > stateMachine.lastApplied
-        return isErasing || isStopping || isDiskFull || storage.lacksNextSegment || snapshots.trouble != nil
-            || snapshots.isDamaged || isReceiving || !snapshotTransfers.snapshotsInUse.isEmpty
+        let isReceiving = receiver.isInstalling || receiver.index > stateMachine.lastApplied
+        return purges.awaitsCompaction || isStopping || isDiskFull || storage.lacksNextSegment
+            || snapshots.trouble != nil
+            || snapshots.isDamaged || isReceiving || !sender.transfers.isEmpty
     }
 
     /// Begins a snapshot when one is due, and has it written when its entries are durable.
@@ -37,7 +33,7 @@ extension Replica {
         if let writer = snapshots.takeWriter(durable: raft.persistedIndex) {
             effects.append(.writeSnapshot(writer))
         }
-        for stored in snapshots.takeUnneeded(inUse: snapshotTransfers.snapshotsInUse) {
+        for stored in snapshots.takeUnneeded(inUse: sender.transfers.map(\.snapshot)) {
             emitJob(.side, [.remove(path: stored.path), .syncDirectory(path: SnapshotFile.directory)])
         }
     }
@@ -49,7 +45,7 @@ extension Replica {
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0, !snapshots.isDamaged else { return snapshots.isDamaged }
-        if snapshots.trouble != nil || snapshots.newestIndex < cleanup.snapshotIndex { return true }
+        if snapshots.trouble != nil || snapshots.newestIndex < purges.cleanup.snapshotIndex { return true }
         if isDiskFull || (storage.lacksNextSegment || receiverTrouble != nil) && log.isWorthCompacting,
             log.segmentCount(through: stateMachine.lastApplied) > log.segmentCount(through: snapshots.newestIndex)
         {
@@ -84,7 +80,7 @@ extension Replica {
         guard snapshots.isRetrying else { return }
         // Frees what it can for the next attempt.
         restartTransfersThatHoldTooMuch(now: now)
-        if case .taking = receiver.phase { discardReceived() }
+        if receiver.isIdle { updateReceiver(now: now) { $0.discard() } }
     }
 }
 
@@ -113,11 +109,11 @@ extension Replica {
     func retainedIndex(_ newest: Snapshots.Stored, now: Instant) -> LogIndex {
         guard raft.isLeader else { return .max }
         let lagging = raft.progress.lazy.filter {
-            $0.state != .snapshot && $0.matchIndex >= self.cleanup.releasedIndex
+            $0.state != .snapshot && $0.matchIndex >= self.purges.cleanup.releasedIndex
                 && (!self.raft.isSilent($0.number, now: now) || self.links[$0.instance]?.isSlow(now: now) == true)
         }.map { (index: $0.matchIndex, limit: self.retainedBytes(of: newest)) }
         let needed =
-            snapshotTransfers.all.map { (index: $0.snapshot.position.index, limit: retainedBytes(of: $0)) } + lagging
+            sender.transfers.map { (index: $0.snapshot.position.index, limit: retainedBytes(of: $0)) } + lagging
         return needed.filter { log.bytes(after: $0.index) <= $0.limit }.map(\.index).min() ?? .max
     }
 

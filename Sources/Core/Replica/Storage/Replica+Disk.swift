@@ -70,8 +70,10 @@ extension Replica {
     }
 
     func diskCompleted(_ id: DiskJob.ID, now: Instant) {
-        if storage.running.removeValue(forKey: id)?.jobClass == .contents {
-            return stepChunks(.diskCompleted, now: now)
+        switch storage.running.removeValue(forKey: id)?.jobClass {
+        case .contents: return stepChunks(.diskCompleted, now: now)
+        case .bulk: return updateReceiver(now: now) { $0.jobDone() }
+        default: break
         }
         if id == storage.preparationJob {
             storage.preparationJob = nil
@@ -82,7 +84,7 @@ extension Replica {
             if work.restarts, !isStopping { effects.append(.restart) }
             return startNextSideJob()
         }
-        guard disk.inFlight?.id == id else { return chunkWritten(id, now: now) }
+        guard disk.inFlight?.id == id else { return }
         if id == storage.stalledLogJob { storage.stalledLogJob = nil }
         let (work, released) = disk.completed(id)
         switch work {

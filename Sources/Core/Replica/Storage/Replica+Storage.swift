@@ -3,6 +3,7 @@ import Chunks
 import Compaction
 import Diagnostics
 public import Raft
+import StateMachine
 
 /// The replacement of a small file.
 struct SideWork {
@@ -105,14 +106,18 @@ extension Replica {
             let cleanUp = log.preparationFailed()
             if completed > 0, !cleanUp.isEmpty { emitJob(.preparation, cleanUp) }
         case .contents: stepChunks(.diskStalled(job.operations, completed: completed, reason: reason), now: now)
-        case .bulk: chunkStalled(job, completed: completed, reason: reason, now: now)
+        case .bulk:
+            updateReceiver(now: now) {
+                $0.jobStalled(
+                    job.operations, completed: completed, reason: reason, lastApplied: stateMachine.lastApplied)
+            }
         // Another preparation job is one that removes a file: some file systems need space for that, too.
         case .log, .side, .preparation:
             if job.jobClass == .log {
                 storage.stalledLogJob = id
                 storage.reason = reason
                 // It cannot be installed before this job ends.
-                if receiver.isDiscardable { discardReceived() }
+                if receiver.isIdle || receiver.isReady { updateReceiver(now: now) { $0.discard() } }
             }
             let rest = DiskJob(id: id, jobClass: job.jobClass, operations: Array(job.operations[completed...]))
             storage.stalls.append(Storage.Stall(job: rest, retryAt: retryAt))

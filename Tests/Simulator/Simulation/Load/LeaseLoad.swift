@@ -18,7 +18,7 @@ final class LeaseLoad {
 
     private static let owners = 8
     private static let names = 4
-    /// Clocks that run fast by a tenth are covered by the half second that a leader adds to such times (``LeaseCountdowns``).
+    /// Clocks that run fast by a tenth are covered by the half second that a leader adds to such times (``LeaseManager``).
     private static let times: ClosedRange<UInt64> = 1000...4000
 
     private unowned let simulation: Simulation

@@ -2,13 +2,13 @@ import Bytes
 import Chunks
 import DataFiles
 import Diagnostics
-import Members
 import ReplicaTypes
 import StateMachine
 import Testing
 import Tiers
 
 @testable import API
+@testable import Members
 @testable import Replica
 @testable import Simulation
 
@@ -170,7 +170,7 @@ struct ArchiverTests {
         let partial = replica.stateMachine.purges.latest
         simulation.run(forMilliseconds: 3000)
         #expect(partial.entry > 0 && partial == replica.stateMachine.purges.latest)
-        #expect(replica.stateMachine.purges.isRequested && replica.purge.packs.obstacle != nil)
+        #expect(replica.stateMachine.purges.isRequested && replica.purges.packObstacle != nil)
         simulation.nodes[leader].disk.perform(ChunkFile.operations(writing: bytes, as: pack, number: 0))
         try simulation.wait {
             replica.stateMachine.purges.pendingMembers(of: replica.raft.configuration, through: 1).isEmpty

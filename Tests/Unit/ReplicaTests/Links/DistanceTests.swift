@@ -113,7 +113,7 @@ import Tiers
         let sent = cluster.links.bytes(from: leader, to: far)
         simulation.start(far)
         try cluster.wait(seconds: 5) { simulation.snapshotReads > 0 }
-        let snapshot = try #require(try simulation.replica(leader).snapshotTransfers.all.first).snapshot
+        let snapshot = try #require(try simulation.replica(leader).sender.transfers.first).snapshot
         let bytes = Double(snapshot.size) * Double(SlowCluster.scale)
         let time = try cluster.milliseconds {
             try cluster.wait(seconds: 60) { simulation.nodes[far].replica?.snapshotPosition == snapshot.position }

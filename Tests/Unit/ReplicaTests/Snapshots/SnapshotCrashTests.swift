@@ -23,7 +23,7 @@ import Tiers
         for number in 0..<150 { try simulation.put("key-\(number % 20)", "value", at: leader) }
         simulation.start(late)
         let node = simulation.nodes[late]
-        let isLoading = { if case .loading? = node.replica?.receiver.phase { true } else { false } }
+        let isLoading = { node.replica?.receiver.isLoading == true }
         try #require(simulation.run(withinMilliseconds: 5000, until: isLoading), "\(simulation.troubles)")
         // The install takes long, and what goes on beside it does not: the leader asks, side files are written.
         node.diskMicroseconds = 500_000...500_000

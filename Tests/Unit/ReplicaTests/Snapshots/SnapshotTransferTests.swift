@@ -1,11 +1,11 @@
 import Compaction
 import Links
 import Raft
-import Simulation
 import StateMachine
 import Testing
 
 @testable import Replica
+@testable import Simulation
 
 @Suite struct SnapshotTransferTests {
     /// A follower whose disk hangs still answers, that it has no more than before. It must not be sent the same chunk without a pause.
@@ -18,36 +18,40 @@ import Testing
         let stored = Snapshots.Stored(
             position: LogPosition(index: replica.raft.commitIndex, term: replica.raft.currentTerm), path: "data/none",
             size: 300, checksum: 1)
-        #expect(!replica.isCompactionUrgent)
-        _ = replica.snapshotTransfers.begin(stored, to: member.number, now: simulation.now)
-        #expect(replica.isCompactionUrgent)
-        var number: UInt64 { replica.snapshotTransfers.all[0].number }
         let header = PeerHeader(
             clusterID: replica.raft.clusterID, sender: follower, recipient: replica.identity.instance,
             term: replica.raft.currentTerm)
-        func answer(_ offset: UInt64) {
-            replica.receiveSnapshotAnswer(
-                .received(offset: offset), header: header, member: member.number, transfer: number, now: simulation.now)
+        func view(at now: Instant) -> SnapshotSender.View {
+            SnapshotSender.View(isLeader: true, members: replica.raft.configuration, now: now)
         }
-        func send(_ offset: UInt64, count: Int) {
-            let read = SnapshotRead(
-                path: stored.path, offset: offset, count: count, member: member.number, transfer: number)
-            replica.snapshotRead(read, [UInt8](repeating: 0, count: count), now: simulation.now)
+        var sender = SnapshotSender(replica.settings)
+        /// The read that follows the response, if there is one.
+        func answer(_ offset: UInt64) -> SnapshotRead? {
+            _ = sender.takeOutputs()
+            let number = sender.transfers[0].number
+            sender.received(.received(offset: offset), header: header, transfer: number, view(at: simulation.now))
+            guard case .read(let read)? = sender.takeOutputs().first else { return nil }
+            return read
         }
-        answer(0)
-        #expect(replica.snapshotTransfers.all[0].isReading, "the question is answered: the first chunk is due")
-        send(0, count: 100)
-        answer(0)
+        let bytes = [UInt8](repeating: 0, count: 100)
+
+        sender.begin(stored, to: member.number, view(at: simulation.now))
+        sender.chunkRead(try #require(answer(0), "the first chunk is due"), bytes, view(at: simulation.now))
+        #expect(answer(0) == nil)
         let pause = simulation.now.advanced(byMilliseconds: replica.settings.raft.heartbeatIntervalMilliseconds)
-        #expect(replica.snapshotTransfers.all[0].pauseEnd == pause && !replica.snapshotTransfers.all[0].isReading)
-        replica.driveSnapshotTransfers(now: pause)
-        #expect(
-            replica.snapshotTransfers.all[0].pauseEnd == .never && replica.snapshotTransfers.all[0].chunkEnds.isEmpty)
-        answer(0)
-        #expect(replica.snapshotTransfers.all[0].isReading)
-        send(0, count: 100)
-        answer(100)
-        #expect(replica.snapshotTransfers.all[0].isReading, "what is taken is followed at once")
+        #expect(sender.deadline == pause)
+        sender.tick(view(at: pause))
+        guard case .send(let question, _, _)? = sender.takeOutputs().first else { throw Violation("no question") }
+        #expect(question.bytes.isEmpty && question.offset == 0 && sender.deadline > pause)
+        sender.chunkRead(try #require(answer(0)), bytes, view(at: pause))
+        let next = try #require(sender.takeOutputs().last)
+        guard case .read(let read) = next else { throw Violation("the next chunk is not read ahead") }
+        sender.chunkRead(read, bytes, view(at: pause))
+        #expect(answer(100) == nil && sender.deadline > pause, "an accepted chunk causes no pause")
+
+        #expect(!replica.isCompactionUrgent)
+        replica.sender = sender
+        #expect(replica.isCompactionUrgent)
     }
 
     @Test("A partly received snapshot suspends pacing only until the node has caught up from the log")
@@ -56,8 +60,7 @@ import Testing
         let (leader, followers) = try simulation.roles()
         let replica = try simulation.replica(followers[0])
         let position = LogPosition(index: replica.stateMachine.lastApplied + 3, term: replica.raft.currentTerm)
-        replica.receiver.key = SnapshotReceiver.Key(position: position, size: 300, checksum: 1)
-        replica.receiver.hasFile = true
+        try simulation.sendFirstChunk([0], of: position, to: followers[0])
         #expect(replica.isCompactionUrgent)
         for number in 0..<3 { try simulation.put("key-\(number)", "value", at: leader) }
         try simulation.wait { replica.stateMachine.lastApplied >= position.index }
@@ -73,7 +76,19 @@ import Testing
             position: LogPosition(index: 1, term: 1), path: "data/none", size: 300, checksum: 1)
         replica.snapshots.replaceNewest(by: stored)
         replica.startSnapshotTransfers(to: [member.number], now: simulation.now)
-        #expect(replica.snapshotTransfers.all.count == 1)
+        #expect(replica.sender.transfers.count == 1)
         #expect(!replica.effects.contains { if case .send(_, _, .bulk, _) = $0 { true } else { false } })
+    }
+}
+
+extension Simulation {
+    /// Gives a follower the beginning of a snapshot in its leader's name, and waits until that is on its disk.
+    func sendFirstChunk(_ bytes: [UInt8], of position: LogPosition, to follower: Int) throws {
+        let replica = try replica(follower)
+        let header = try self.replica(roles().leader).raft.header(for: replica.identity.instance)
+        let chunk = InstallSnapshot(position: position, size: 300, checksum: 1, offset: 0, bytes: bytes)
+        let request = PeerRequest(header: header, body: .installSnapshot(chunk))
+        deliver(.peerRequest(request, token: .max), to: follower, boot: nodes[follower].boot)
+        try wait { replica.receiver.offset > 0 }
     }
 }

@@ -84,8 +84,8 @@ struct ErasureTests {
     func leftovers() throws {
         let simulation = try cluster { $0.leftovers = ["/data/before-recovery"] }
         try requestPurge(simulation)
-        try simulation.wait { simulation.nodes[0].replica?.purge.status.leftovers.isEmpty == false }
-        #expect(try simulation.replica(0).purge.status.obstacle?.contains("/data/before-recovery") == true)
+        try simulation.wait { simulation.nodes[0].replica?.purges.status.leftovers.isEmpty == false }
+        #expect(try simulation.replica(0).purges.status.obstacle?.contains("/data/before-recovery") == true)
     }
 
     @Test("A purge under load on slow disks reports only what is durable", .slow, arguments: [1, 3])
@@ -129,7 +129,7 @@ struct ErasureTests {
         replica.storage.running[.max] = DiskJob(id: .max, jobClass: .side, operations: [])
         try requestPurge(simulation)
         simulation.run(forMilliseconds: 3000)
-        #expect(replica.purge.status.obstacle == "it is removing old files")
+        #expect(replica.purges.status.obstacle == "it is removing old files")
         replica.storage.running[.max] = nil
         try awaitErasure(simulation)
     }
@@ -159,7 +159,7 @@ struct ErasureTests {
         try requestPurge(simulation)
         simulation.run(forMilliseconds: 5000)
         #expect(pending(simulation)?.count == 3 && simulation.nodes.allSatisfy { traces($0) != [] })
-        #expect(try simulation.replica(0).purge.status.obstacle?.contains("backup") == true)
+        #expect(try simulation.replica(0).purges.status.obstacle?.contains("backup") == true)
         _ = try simulation.ask(.write(.backup(.cancel(id: 1))), at: 0)
         try awaitErasure(simulation)
     }
@@ -168,7 +168,9 @@ struct ErasureTests {
     func abandonedTransfer() throws {
         let simulation = try cluster()
         let follower = try simulation.roles().followers[0]
-        simulation.nodes[follower].disk.perform(try simulation.replica(follower).receiver.write(Array(secret.utf8)))
+        let last = try simulation.replica(follower).raft.log.lastPosition
+        let position = LogPosition(index: last.index + 1, term: last.term)
+        try simulation.sendFirstChunk(Array(secret.utf8), of: position, to: follower)
         try requestPurge(simulation)
         try awaitErasure(simulation)
     }

@@ -74,7 +74,7 @@ struct ShippingTests {
         _ = try simulation.ask(.write(.purge(.request)), at: 0)
         simulation.run(forMilliseconds: 20_000)
         #expect(replicas.allSatisfy { $0.log.firstIndex <= through + 1 })
-        #expect(replicas.allSatisfy { $0.purge.status.obstacle == "it keeps its log for continuous backup" })
+        #expect(replicas.allSatisfy { $0.purges.status.obstacle == "it keeps its log for continuous backup" })
         simulation.run(forMilliseconds: 20_000)
         let state = try simulation.replica(0).stateMachine
         #expect(state.purges.pendingMembers(of: state.configuration, through: state.purges.requested).isEmpty)
