@@ -246,7 +246,8 @@ let package = Package(
         .testTarget(
             name: "SimulationTests",
             dependencies: [
-                "Bytes", "Raft", "DataFiles", "StateMachine", "ReplicaTypes", "Replica", "Simulation", "Tiers",
+                "Bytes", "Raft", "DataFiles", "PeerProtocol", "StateMachine", "ReplicaTypes", "Replica", "Simulation",
+                "Tiers",
             ],
             path: "Tests/Unit/SimulationTests", swiftSettings: features),
         .testTarget(

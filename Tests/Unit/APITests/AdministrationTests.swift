@@ -1,5 +1,6 @@
 import HTTP
 import PeerProtocol
+import Raft
 import Requests
 import Testing
 

@@ -2,6 +2,7 @@ import Bytes
 import Diagnostics
 import HTTP
 import PeerProtocol
+import Raft
 import ReplicaTypes
 import Requests
 import StateMachine

@@ -1,5 +1,6 @@
 import Backups
 import Bytes
+import DataFiles
 import Raft
 import StateMachine
 import Testing

@@ -1,5 +1,6 @@
 import Backups
 import Bytes
+import DataFiles
 import Dispatch
 import Foundation
 import Raft

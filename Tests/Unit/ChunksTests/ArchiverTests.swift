@@ -1,4 +1,5 @@
 import Bytes
+import DataFiles
 import Diagnostics
 import Raft
 import ReplicaTypes

@@ -1,6 +1,7 @@
 import DataFiles
 import Diagnostics
 import PeerProtocol
+import Raft
 import ReplicaTypes
 import Testing
 

@@ -1,4 +1,5 @@
 import DataFiles
+import PeerProtocol
 import Raft
 import Replica
 import Testing

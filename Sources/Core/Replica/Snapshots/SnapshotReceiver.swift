@@ -209,7 +209,8 @@ struct SnapshotReceiver {
             size: installed.size, checksum: installed.checksum)
     }
 
-    private mutating func fail(_ cause: String, lacksSpace: Bool, lastApplied: LogIndex) {
+    /// Records why the snapshot cannot be received, and warns unless an earlier reason still holds.
+    mutating func fail(_ cause: String, lacksSpace: Bool, lastApplied: LogIndex) {
         let reason = "cannot install the leader's snapshot: \(cause)"
         if obstacle(lastApplied: lastApplied) == nil {
             outputs.append(.warning("\(reason). Retrying until it succeeds"))

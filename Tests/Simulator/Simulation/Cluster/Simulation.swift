@@ -1,4 +1,5 @@
 import Bytes
+import Links
 public import PeerProtocol
 public import Raft
 public import Replica

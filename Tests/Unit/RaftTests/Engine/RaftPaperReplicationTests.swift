@@ -243,7 +243,8 @@ import Testing
         var peer = Peer(currentTerm: 1)
         let header = PeerHeader(
             clusterID: Peer.clusterID, sender: EngineNode.identity(2), recipient: peer.raft.identity.instance, term: 1)
-        let answer = peer.raft.response(.appendEntries(.matched(matchIndex: 3)), to: header)
+        let answer = RaftResponse(
+            header: peer.raft.header(for: header.sender.instance), body: .appendEntries(.matched(matchIndex: 3)))
         #expect(peer.raft.current(answer) == answer)
         peer.timeOut()
         peer.answer(.requestVote(RequestVoteResponse(isPreVote: true, isGranted: true)), by: 2, term: 1)

@@ -1,4 +1,5 @@
 import Bytes
+import Formation
 import PeerProtocol
 import Raft
 import Testing

@@ -2,6 +2,8 @@ import Bytes
 import Chunks
 import DataFiles
 import Diagnostics
+import PeerProtocol
+import Raft
 import ReplicaTypes
 import StateMachine
 import Testing

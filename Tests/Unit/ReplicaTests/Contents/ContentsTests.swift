@@ -1,6 +1,7 @@
 import DataFiles
 import Links
 import PeerProtocol
+import Raft
 import ReplicaTypes
 import Simulation
 import StateMachine

@@ -1,3 +1,4 @@
+import DataFiles
 import Formation
 import PeerProtocol
 import Raft

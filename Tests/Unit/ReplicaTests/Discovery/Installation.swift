@@ -1,6 +1,7 @@
 import Links
 import Members
 import PeerProtocol
+import Raft
 import Replica
 import ReplicaTypes
 import StateMachine

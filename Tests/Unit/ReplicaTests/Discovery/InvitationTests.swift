@@ -2,6 +2,7 @@ import DataFiles
 import Diagnostics
 import Etcd
 import PeerProtocol
+import Raft
 import Replica
 import ReplicaTypes
 import Simulation

@@ -2,6 +2,7 @@ import Bytes
 import Diagnostics
 import Members
 import PeerProtocol
+import Raft
 import Replica
 import ReplicaTypes
 import Simulation

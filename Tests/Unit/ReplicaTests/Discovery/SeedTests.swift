@@ -1,5 +1,6 @@
 import Members
 import PeerProtocol
+import Raft
 import Simulation
 import StateMachine
 import Testing

@@ -3,6 +3,7 @@ import Chunks
 import Diagnostics
 import Members
 import PeerProtocol
+import Raft
 import Replica
 import ReplicaTypes
 import Simulation

@@ -1,4 +1,5 @@
 import Links
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

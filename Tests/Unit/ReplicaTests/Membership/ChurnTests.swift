@@ -1,5 +1,6 @@
 import Bytes
 import Members
+import PeerProtocol
 import Raft
 import Replica
 import Simulation

@@ -1,4 +1,5 @@
 import Diagnostics
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

@@ -1,5 +1,6 @@
 import DataFiles
 import Diagnostics
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import Simulation

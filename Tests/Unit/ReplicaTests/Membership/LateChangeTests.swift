@@ -1,5 +1,6 @@
 import Links
 import PeerProtocol
+import Raft
 import Replica
 import StateMachine
 import Testing

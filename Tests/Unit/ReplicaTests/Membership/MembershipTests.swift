@@ -1,5 +1,6 @@
 import Diagnostics
 import Members
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

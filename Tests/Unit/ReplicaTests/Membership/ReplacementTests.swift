@@ -1,6 +1,7 @@
 import Diagnostics
 import Members
 import PeerProtocol
+import Raft
 import Simulation
 import StateMachine
 import Testing

@@ -1,4 +1,5 @@
 import Members
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

@@ -1,4 +1,5 @@
 import Bytes
+import PeerProtocol
 import Raft
 import Replica
 import ReplicaTypes

@@ -1,5 +1,6 @@
 import Compaction
 import DataFiles
+import PeerProtocol
 import Raft
 import ReplicaTypes
 import Simulation

@@ -1,5 +1,6 @@
 import Compaction
 import Links
+import PeerProtocol
 import Raft
 import StateMachine
 import Testing
@@ -82,13 +83,21 @@ import Testing
 }
 
 extension Simulation {
-    /// Gives a follower the beginning of a snapshot in its leader's name, and waits until that is on its disk.
+    /// Puts the beginning of a snapshot on a follower's disk, as if its leader had sent it.
     func sendFirstChunk(_ bytes: [UInt8], of position: LogPosition, to follower: Int) throws {
         let replica = try replica(follower)
         let header = try self.replica(roles().leader).raft.header(for: replica.identity.instance)
         let chunk = InstallSnapshot(position: position, size: 300, checksum: 1, offset: 0, bytes: bytes)
-        let request = PeerRequest(header: header, body: .installSnapshot(chunk))
-        deliver(.peerRequest(request, token: .max), to: follower, boot: nodes[follower].boot)
-        try wait { replica.receiver.offset > 0 }
+        let request = SnapshotReceiver.Request(chunk: chunk, header: header, token: 0)
+        replica.receiver.receive(request, replica.raft, hasSpace: true)
+        replica.receiver.jobDone()
+        for case .disk(let operations) in replica.receiver.takeOutputs() { nodes[follower].disk.perform(operations) }
+        try #require(replica.receiver.offset == UInt64(bytes.count))
+    }
+}
+
+extension Replica {
+    func refuseSnapshot(_ reason: String) {
+        receiver.fail(reason, lacksSpace: false, lastApplied: stateMachine.lastApplied)
     }
 }

@@ -2,6 +2,7 @@ import HTTP
 import Logging
 import Members
 import PeerProtocol
+import Raft
 import Reactor
 import Replica
 import Storage
