@@ -70,8 +70,9 @@ import Testing
         #expect(!steps.isEmpty)
         for step in steps {
             let parts = step.split(whereSeparator: { "()`".contains($0) }).map(String.init)
-            let file = try RepositoryFile(path: "Sources/" + parts[1].replacing("../Sources/", with: ""))
-            #expect(file.text.contains("func \(parts[3])("), "\(file.path) has no function \(parts[3])")
+            let file = try RepositoryFile(path: parts[1].replacing("../", with: ""))
+            let keyword = file.path.hasSuffix(".py") ? "def" : "func"
+            #expect(file.text.contains("\(keyword) \(parts[3])("), "\(file.path) has no function \(parts[3])")
         }
     }
 
