@@ -71,7 +71,12 @@ def dumps(data: Any) -> str:
 def loads(text: str | bytes) -> Any:
     """The inverse of `dumps`. Raises ValueError."""
     try:
-        return _PLAIN.decode(text) if isinstance(text, str) else json.loads(text)
+        # A node's response has no white space around it, for which `json.loads` would search twice.
+        if isinstance(text, str) and text[:1] == "{" and text[-1] == "}":
+            value, end = _PLAIN.raw_decode(text)
+            if end == len(text):
+                return value
+        return json.loads(text)
     except json.JSONDecodeError:
         raise
     except (ValueError, RecursionError):
