@@ -3,7 +3,7 @@ import HTTP
 import StateMachine
 import TLS
 
-/// A key of the Python client whose contents are a heap (docs/internals/clients.md#files). Its `_operations/files.py`
+/// A key of the Python client whose contents are a heap (docs/internals/clients.md#files). Its `_adapters/files.py`
 /// defines the names.
 public struct StoredFile {
     private static let valueStart: [UInt8] = Array(#"{"stored in a heap: upgrade the raftd client to 0.10":""#.utf8)
