@@ -6,11 +6,12 @@ import Tiers
 
 extension ReactorTests {
     @Suite struct TCPConnectionTests {
+        private let client = Peer()
+        private let server = Peer()
+
         /// The client reads nothing until the echo is congested, so that every buffer between the two is full.
         @Test(.slow) func anEchoUnderBackPressureLosesNothing() throws {
             let sent = randomBytes(24 << 20, seed: 1)
-            let client = Peer()
-            let server = Peer()
             var wasCongested = false
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
@@ -38,8 +39,6 @@ extension ReactorTests {
         }
 
         @Test func theSmallWritesOfATurnLeaveTogether() throws {
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
                     far.startReading()
@@ -55,8 +54,6 @@ extension ReactorTests {
 
         @Test func closeAfterWritesSendsEverythingFirst() throws {
             let sent = randomBytes(8 << 20, seed: 2)
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
                     near.write(sent)
@@ -70,8 +67,6 @@ extension ReactorTests {
         }
 
         @Test func aHalfClosedConnectionStillAnswers() throws {
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 server.onEnd = {
                     $0.write([4, 5, 6])
@@ -88,8 +83,6 @@ extension ReactorTests {
         }
 
         @Test func thePeersCloseIsNoticed() throws {
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
                     far.startReading()
@@ -101,8 +94,6 @@ extension ReactorTests {
         }
 
         @Test func thePeersAbortIsAReset() throws {
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
                     far.setUserTimeout(milliseconds: 1000)
@@ -116,8 +107,6 @@ extension ReactorTests {
         }
 
         @Test func writingToAPeerThatIsGoneFails() throws {
-            let client = Peer()
-            let server = Peer()
             try onLoop { loop in
                 try connectPair(on: loop, client, server) { near, far in
                     // Unread by the peer, these make its close a reset; the rest does not fit into the socket.

@@ -45,9 +45,7 @@ struct ClientStreamTests {
                     events.append(describe(result))
                     client.send(HTTPClientRequest(.get, "/next"), timeoutMilliseconds: 60_000) {
                         events.append(summary($0))
-                        client.close()
-                        server.close()
-                        bench.finish()
+                        bench.finish(closing: client, server)
                     }
                 }))
         try bench.run()
@@ -92,9 +90,7 @@ struct ClientStreamTests {
                 },
                 onEnd: { result in
                     ended = describe(result)
-                    client.close()
-                    server.close()
-                    bench.finish()
+                    bench.finish(closing: client, server)
                 }))
         var seen = -1
         let blocked = Waiter(bench.loop) {
@@ -132,8 +128,7 @@ struct ClientStreamTests {
                             events.append("\(path) \(describe(result))")
                             client.close()
                             guard events.count == 4 else { return }
-                            server.close()
-                            bench.finish()
+                            bench.finish(closing: server)
                         }))
             }
         }
@@ -162,8 +157,7 @@ struct ClientStreamTests {
                         events.append("\(path) \(describe(result))")
                         client.close()
                         guard events.filter({ $0 != "body" }).count == 2 else { return }
-                        server.close()
-                        bench.finish()
+                        bench.finish(closing: server)
                     }))
         }
         try bench.run()
@@ -185,8 +179,7 @@ struct ClientStreamTests {
                     onHead: { _ in events.append("head") }, onBody: { _ in events.append("body") },
                     onEnd: {
                         events.append(describe($0))
-                        client.close()
-                        bench.finish()
+                        bench.finish(closing: client)
                     }))
         }
         try bench.run()

@@ -30,8 +30,7 @@ import Transport
         let opening = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + Self.frame(4, flags: 0, stream: 0, [])
         bench.exchange(opening + frames, with: server) {
             received = $0
-            server.close()
-            bench.finish()
+            bench.finish(closing: server)
         }
         try bench.run()
         return received

@@ -22,9 +22,7 @@ struct HTTPClientTests {
                 client.send(HTTPClientRequest(.head, "/head"), timeoutMilliseconds: 60_000) { result in
                     results.append(summary(result))
                     #expect(client.outstanding == 0 && client.isConnected)
-                    client.close()
-                    server.close()
-                    bench.finish()
+                    bench.finish(closing: client, server)
                 }
             }
         }
@@ -46,8 +44,7 @@ struct HTTPClientTests {
             client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 if case .failure(let error) = result { #expect(!error.mayHaveBeenReceived) }
-                client.close()
-                bench.finish()
+                bench.finish(closing: client)
             }
         }
         try bench.run()
@@ -69,9 +66,7 @@ struct HTTPClientTests {
         var results: [String] = []
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
             results.append(summary(result))
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         try bench.run()
         #expect(results == [expected])
@@ -88,9 +83,7 @@ struct HTTPClientTests {
         var disconnects = 0
         client.onDisconnect = { _ in
             disconnects += 1
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         for path in ["/written", "/waiting"] {
             client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 60_000) { result in
@@ -112,9 +105,7 @@ struct HTTPClientTests {
         let client = bench.client(server.address.port)
         var results: [String] = []
         client.onDisconnect = { _ in
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         // On an open connection a request is sent at once, so its timeout cannot come first.
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { _ in
@@ -140,9 +131,7 @@ struct HTTPClientTests {
             poll?.close()
             client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 30) { result in
                 results.append(summary(result))
-                client.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
         }
         poll?.start(afterMilliseconds: 0, repeatingMilliseconds: 1)
@@ -166,9 +155,7 @@ struct HTTPClientTests {
                 // When all are answered there is room again, to the byte.
                 if results.count == 4 { send(99) }
                 guard results.count == 5 else { return }
-                client.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
         }
         for bytes in [60, 40, 20, 10] { send(bytes) }
@@ -185,9 +172,7 @@ struct HTTPClientTests {
         var results: [String] = []
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
             results.append(summary(result))
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         try bench.run()
         #expect(results == ["malformed"])

@@ -24,13 +24,7 @@ struct HTTPServerTests {
         }
         let paths = (0..<4).map { "/\($0)" }
         let requests = paths.flatMap { Array("GET \($0) HTTP/1.1\r\nHost: a\r\n\r\n".utf8) } + last
-        var output = ""
-        bench.exchange(requests, with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let output = try bench.run(exchanging: requests, with: server)
         let bodies = output.split(separator: "\r\n\r\n").dropFirst().map { $0.prefix { $0 != "H" } }
         #expect(bodies == ["/0", "/1", "/2", "/3", "/last"])
         #expect(server.counters.requests == 5 && server.counters.responsesByClass == [0, 5, 0, 0, 0])
@@ -52,13 +46,7 @@ struct HTTPServerTests {
                 handle.respond(echo(request))
             }
         }
-        var output = ""
-        bench.exchange((0..<100).flatMap { _ in get } + last, with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let output = try bench.run(exchanging: (0..<100).flatMap { _ in get } + last, with: server)
         #expect(output.split(separator: "HTTP/1.1 200 OK").count == 101 && output.hasSuffix("/last"))
         #expect(most == 3)
     }
@@ -71,13 +59,7 @@ struct HTTPServerTests {
         options.lingerMilliseconds = 60_000
         let server = try bench.server(options: options) { request, handle in handle.respond(echo(request)) }
         let head = Array("PUT /small HTTP/1.1\r\nHost: a\r\nContent-Length: 300000\r\n\r\n".utf8)
-        var output = ""
-        bench.exchange(head + [UInt8](repeating: 1, count: 300_000), with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let output = try bench.run(exchanging: head + [UInt8](repeating: 1, count: 300_000), with: server)
         #expect(output.hasPrefix("HTTP/1.1 413 ") && output.contains("Connection: close\r\n"))
         #expect(output.hasSuffix(#""code":"too_large"}"#))
         #expect(server.counters.requests == 0 && server.counters.responsesByClass[3] == 1)
@@ -97,14 +79,8 @@ struct HTTPServerTests {
         options.timeouts.idleMilliseconds = sends.isEmpty ? 30 : 60_000
         options.sweepMilliseconds = 10
         let server = try bench.server(options: options) { request, handle in handle.respond(echo(request)) }
-        var output: String?
-        bench.exchange(Array(sends.utf8), with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
-        #expect(receives.isEmpty ? output == "" : output?.hasPrefix(receives) == true, "\(output ?? "nothing")")
+        let output = try bench.run(exchanging: Array(sends.utf8), with: server)
+        #expect(receives.isEmpty ? output == "" : output.hasPrefix(receives), "\(output)")
     }
 
     @Test("beyond its connections it answers 503 overloaded, and takes new ones when some have gone")
@@ -120,8 +96,7 @@ struct HTTPServerTests {
         func third() {
             bench.exchange(last, with: server) {
                 outputs.append($0)
-                server.close()
-                bench.finish()
+                bench.finish(closing: server)
             }
         }
         bench.exchange(last, with: server) {
@@ -247,8 +222,7 @@ struct HTTPServerTests {
             bench.exchange(self.get, with: server) {
                 output = $0
                 for stayer in stayers { stayer.connection?.close() }
-                server.close()
-                bench.finish()
+                bench.finish(closing: server)
             }
         }
         try bench.run()
@@ -265,13 +239,7 @@ struct HTTPServerTests {
         let server = try bench.server { request, handle in
             if request.pathIs("/last") { held = handle } else { handle.respond(HTTPResponse(.ok, body: body)) }
         }
-        let silent = SilentClient()
-        TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 60_000) { result in
-            guard case .success(let tcp) = result else { return }
-            tcp.delegate = silent
-            silent.connection = tcp
-            tcp.write((0..<count).flatMap { _ in self.get } + self.last)
-        }
+        let silent = SilentClient.connect(bench, to: server, writing: (0..<count).flatMap { _ in self.get } + self.last)
         let answered = Waiter(bench.loop) { held != nil }
         answered.then {
             held?.respond(HTTPResponse(.ok, body: [UInt8](repeating: 9, count: 10_000)))
@@ -279,9 +247,7 @@ struct HTTPServerTests {
         }
         let closed = Waiter(bench.loop) { silent.hasEnded }
         closed.then {
-            silent.connection?.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: silent, server)
         }
         try bench.run()
         #expect(silent.receivedBytes > total + 10_000 && silent.receivedBytes < total + 20_000)
@@ -309,9 +275,7 @@ struct HTTPServerTests {
             let client = bench.client(server.address.port, options: options)
             client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 if case .success(let response) = result { bodies.append(response.body) }
-                client.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
             Waiter(bench.loop) { server.counters.requests > silent.count }.then {
                 #expect(
@@ -341,9 +305,7 @@ struct HTTPServerTests {
         Waiter(bench.loop) { handles.count == 4 && client.connection != nil }.then {
             client.connection?.startReading()
             Waiter(bench.loop) { client.receivedBytes > 6 << 20 }.then {
-                client.connection?.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
         }
         try bench.run()
@@ -367,9 +329,7 @@ struct HTTPServerTests {
         let silent = SilentClient.connect(bench, to: server, writing: flood)
         let waiter = Waiter(bench.loop) { server.counters.connectionsAccepted == 1 && server.openConnections == 0 }
         waiter.then {
-            silent.connection?.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: silent, server)
         }
         try bench.run()
         // One read holds 2,300 requests: answering them all would have queued 600 MB.

@@ -52,8 +52,7 @@ struct IdleConnectionTests {
                 ask(next, "/") { answer in
                     events.append(answer)
                     next.close()
-                    server.close()
-                    bench.finish()
+                    bench.finish(closing: server)
                 }
             }
         }

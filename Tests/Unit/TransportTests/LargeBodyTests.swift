@@ -32,8 +32,7 @@ import Transport
                 #expect(output.hasPrefix("HTTP/1.1 200"))
                 ended += 1
                 guard ended == 8 else { return }
-                server.close()
-                bench.finish()
+                bench.finish(closing: server)
             }
         }
         send(4 << 20)

@@ -34,9 +34,7 @@ struct ProgressTimeoutTests {
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 1_000) {
             result = String(summary($0).prefix(5))
             drip.close()
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         try bench.run()
         #expect(result == "200 x" && reports >= 15)
@@ -55,9 +53,7 @@ struct ProgressTimeoutTests {
             client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: timeout) {
                 results.append(summary($0))
                 guard results.count == 2 else { return }
-                client.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
         }
         try bench.run()

@@ -2,7 +2,7 @@ import Reactor
 import Transport
 
 /// Writes, and reads only when the test says so.
-final class SilentClient: TCPConnectionDelegate {
+final class SilentClient: TCPConnectionDelegate, Closable {
     var connection: TCPConnection?
     private(set) var receivedBytes = 0
     private(set) var error: ReactorError?
@@ -20,6 +20,7 @@ final class SilentClient: TCPConnectionDelegate {
         return client
     }
 
+    func close() { connection?.close() }
     func received(_ bytes: UnsafeRawBufferPointer, on _: TCPConnection) { receivedBytes += bytes.count }
     func receivedEnd(on _: TCPConnection) { hasEnded = true }
     func drained(_: TCPConnection) {}

@@ -36,15 +36,9 @@ struct StreamTests {
                 stream.end()
             }
         }
-        var output = ""
-        bench.exchange(get + last, with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let output = try bench.run(exchanging: get + last, with: server)
         #expect(events == ["/stream", "end", "/last"])
-        let parts = output.components(separatedBy: "\r\n\r\n")
+        let parts = output.split(separator: "\r\n\r\n", omittingEmptySubsequences: false)
         #expect(parts[0].contains("\r\nTransfer-Encoding: chunked\r\n"))
         #expect(parts[1] == "3\r\none\r\n3\r\ntwo\r\n0" && parts.last == "/last")
         #expect(server.counters.responsesByClass[1] == 2)
@@ -61,13 +55,7 @@ struct StreamTests {
                 stream.end()
             }
         }
-        var output = ""
-        bench.exchange(Array("GET /stream HTTP/1.0\r\n\r\n".utf8), with: server) {
-            output = $0
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let output = try bench.run(exchanging: Array("GET /stream HTTP/1.0\r\n\r\n".utf8), with: server)
         #expect(output.hasSuffix("Connection: close\r\n\r\nonetwo") && !output.contains("chunked"))
     }
 
@@ -111,9 +99,7 @@ struct StreamTests {
         }
         let received = Waiter(bench.loop) { silent.receivedBytes > written && written >= total }
         received.then {
-            silent.connection?.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: silent, server)
         }
         try bench.run()
         #expect(mostPending <= bound && blocks > 1, "\(mostPending) of \(bound) bytes were pending")
@@ -141,9 +127,7 @@ struct StreamTests {
         let silent = SilentClient.connect(bench, to: server, writing: get)
         let gone = Waiter(bench.loop) { server.counters.requests == 1 && server.openConnections == 0 }
         gone.then {
-            silent.connection?.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: silent, server)
         }
         try bench.run()
         #expect(events == ["stalled", "closed"])
@@ -230,8 +214,7 @@ struct StreamTests {
         let started = Waiter(bench.loop) { events.count == 1 }
         started.then {
             gone.then {
-                server.close()
-                bench.finish()
+                bench.finish(closing: server)
             }
         }
         try bench.run()
@@ -251,8 +234,7 @@ struct StreamTests {
         gone.then {
             let stream = late?.stream(head) { event in
                 events.append("\(event)")
-                server.close()
-                bench.finish()
+                bench.finish(closing: server)
             }
             stream?.write([1])
             stream?.end()
@@ -292,17 +274,5 @@ struct StreamTests {
         }
         try bench.run()
         #expect(gone.count == 1 && server.counters.connectionsAccepted == 3)
-    }
-}
-
-extension String {
-    fileprivate func components(separatedBy separator: String) -> [String] {
-        var parts: [String] = []
-        var rest = self[...]
-        while let range = rest.firstRange(of: separator) {
-            parts.append(String(rest[..<range.lowerBound]))
-            rest = rest[range.upperBound...]
-        }
-        return parts + [String(rest)]
     }
 }

@@ -56,9 +56,7 @@ import Transport
         var answer: Result<HTTPClientResponse, HTTPClientError>?
         client.send(HTTPClientRequest(.put, "/", body: body), timeoutMilliseconds: 60_000) { result in
             answer = result
-            client.close()
-            server.close()
-            bench.finish()
+            bench.finish(closing: client, server)
         }
         try bench.run()
         return try #require(answer)
@@ -129,9 +127,7 @@ import Transport
             client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 if results.count < 3 { return ask() }
-                client.close()
-                server.close()
-                bench.finish()
+                bench.finish(closing: client, server)
             }
         }
         ask()
@@ -158,9 +154,7 @@ import Transport
                     client.tls = renewed
                     client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                         results.append(summary(result))
-                        client.close()
-                        server.close()
-                        bench.finish()
+                        bench.finish(closing: client, server)
                     }
                 }
             }
@@ -177,13 +171,7 @@ import Transport
         serverOptions.sweepMilliseconds = 10
         let server = try bench.server(options: serverOptions) { _, _ in }
         server.tls = try Authority().server()
-        var received: String?
-        bench.exchange([], with: server) { text in
-            received = text
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let received = try bench.run(exchanging: [], with: server)
         #expect(received == "")
     }
 
@@ -196,13 +184,8 @@ import Transport
         }
         server.tls = try authority.server()
         let requests = "GET /a HTTP/1.1\r\nHost: a\r\n\r\nPUT /b HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nc"
-        var received = ""
-        bench.exchange(Array(requests.utf8), with: server, tls: try authority.client().context) { text in
-            received = text
-            server.close()
-            bench.finish()
-        }
-        try bench.run()
+        let received = try bench.run(
+            exchanging: Array(requests.utf8), with: server, tls: try authority.client().context)
         #expect(received.contains("\r\n\r\n/a") && received.hasSuffix("\r\n\r\n/bc"))
     }
 

@@ -5,6 +5,12 @@ import TLS
 import Testing
 import Transport
 
+/// A client or a server that keeps the loop running until it is closed.
+protocol Closable { func close() }
+
+extension HTTPClient: Closable {}
+extension HTTPServer: Closable {}
+
 /// A loop with what a test needs around it; `run()` fails the test when it takes implausibly long or leaks a handle.
 final class TestBench {
     let loop: EventLoop
@@ -35,7 +41,24 @@ final class TestBench {
     }
 
     /// To be called when the test has seen everything: nothing but leaks keeps the loop going now.
-    func finish() { watchdog?.close() }
+    func finish(closing ends: any Closable...) {
+        for end in ends { end.close() }
+        watchdog?.close()
+    }
+
+    /// Runs one `exchange`, closes the server, and returns what it sent.
+    func run(
+        exchanging bytes: [UInt8], with server: HTTPServer, tls: TLSContext? = nil,
+        sourceLocation: SourceLocation = #_sourceLocation
+    ) throws -> String {
+        var output: String?
+        exchange(bytes, with: server, tls: tls) {
+            output = $0
+            self.finish(closing: server)
+        }
+        try run(sourceLocation: sourceLocation)
+        return try #require(output, sourceLocation: sourceLocation)
+    }
 
     func server(
         port: UInt16 = 0, options: HTTPServerOptions = HTTPServerOptions(), _ handler: @escaping HTTPServer.Handler
@@ -87,7 +110,7 @@ private final class RawClient: TCPConnectionDelegate {
 }
 
 /// A server that accepts and does with each connection what the test says.
-final class RawServer: TCPConnectionDelegate {
+final class RawServer: TCPConnectionDelegate, Closable {
     private(set) var listener: TCPListener?
     private var connections: [TCPConnection] = []
     private let onBytes: (TCPConnection) -> Void

@@ -28,7 +28,7 @@ import Transport
 
     /// Where the client of this stream is to send its messages; `nil` before it was told.
     private func endpoint(_ stream: Reply) -> String? {
-        let events = stream.text.components("\n\n")
+        let events = stream.text.split(separator: "\n\n", omittingEmptySubsequences: false).map(String.init)
         guard events.count > 1, events[0].hasPrefix("event: endpoint\ndata: ") else { return nil }
         return String(events[0].dropFirst(22))
     }
@@ -38,7 +38,9 @@ import Transport
     }
 
     private func messages(_ stream: Reply) -> [String] {
-        stream.text.components("\n\n").filter { $0.hasPrefix("event: message\ndata: ") }.map {
+        stream.text.split(separator: "\n\n", omittingEmptySubsequences: false).map(String.init).filter {
+            $0.hasPrefix("event: message\ndata: ")
+        }.map {
             String($0.dropFirst(21))
         }
     }
@@ -195,17 +197,5 @@ import Transport
         try world.run()
         let answer = try #require(messages(stream).first { $0.contains(#""id":1"#) })
         #expect(answer.contains("answer_too_long") && answer.utf8.count < 1000)
-    }
-}
-
-extension String {
-    fileprivate func components(_ separator: String) -> [String] {
-        var rest = self[...]
-        var parts: [String] = []
-        while let range = rest.firstRange(of: separator) {
-            parts.append(String(rest[..<range.lowerBound]))
-            rest = rest[range.upperBound...]
-        }
-        return parts + [String(rest)]
     }
 }
