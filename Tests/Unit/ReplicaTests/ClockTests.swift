@@ -10,13 +10,10 @@ import Testing
     private static let year: Int64 = 365 * 86_400_000
 
     private static func cluster(nodes: Int) throws -> Simulation {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        let simulation = try Simulation.formed(settings)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes.allSatisfy { $0.replica?.stateMachine.memberAttributes.count == nodes }
-            }, "\(simulation.troubles)")
+        let simulation = try Simulation.formed(nodes: nodes)
+        try simulation.wait(withinMilliseconds: 5000) {
+            simulation.nodes.allSatisfy { $0.replica?.stateMachine.memberAttributes.count == nodes }
+        }
         return simulation
     }
 

@@ -22,8 +22,11 @@ extension Simulation {
 
     func reason(_ place: Int) -> String { nodes[place].replica?.status(now: now).reason ?? "" }
 
-    func wait(_ location: SourceLocation = #_sourceLocation, until isDone: () -> Bool) throws {
-        let isThere = run(withinMilliseconds: 30_000, until: isDone)
+    func wait(
+        _ location: SourceLocation = #_sourceLocation, withinMilliseconds limit: UInt64 = 30_000,
+        until isDone: () -> Bool
+    ) throws {
+        let isThere = run(withinMilliseconds: limit, until: isDone)
         try #require(isThere, "\(troubles)\n\(reports.suffix(20).joined(separator: "\n"))", sourceLocation: location)
     }
 

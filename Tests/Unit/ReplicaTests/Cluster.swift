@@ -11,9 +11,14 @@ extension Simulation {
     static func formed(_ settings: SimulationSettings = SimulationSettings(), seed: UInt64 = 1) throws -> Simulation {
         let simulation = Simulation(settings, seed: seed)
         simulation.startAll()
-        let isFormed = { simulation.hasConverged && simulation.hasFormat(.newest) }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isFormed), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { simulation.hasConverged && simulation.hasFormat(.newest) }
         return simulation
+    }
+
+    static func formed(nodes: Int, seed: UInt64 = 1) throws -> Simulation {
+        var settings = SimulationSettings()
+        settings.nodes = nodes
+        return try formed(settings, seed: seed)
     }
 
     /// True if the state of every running node has this format.

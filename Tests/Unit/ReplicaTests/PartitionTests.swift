@@ -30,8 +30,9 @@ import Tiers
             return simulation.submit(.put("key\(number)", "value", .absent), to: followers[number % 2])
         }
         let read = simulation.submit(.get("key0"), to: followers[0])
-        let areAnswered = { ids.allSatisfy { simulation.answers[$0] != nil } && simulation.answers[read] != nil }
-        try #require(simulation.run(withinMilliseconds: 3000, until: areAnswered), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 3000) {
+            ids.allSatisfy { simulation.answers[$0] != nil } && simulation.answers[read] != nil
+        }
         for id in ids {
             let answer = try #require(simulation.answers[id])
             guard case .outcome(.put(_, created: true)) = answer else {
@@ -61,8 +62,7 @@ import Tiers
         try simulation.put("key", "old", at: stale)
         simulation.network.isolate(stale)
         let early = simulation.submit(.get("key"), to: stale)
-        let leads = { simulation.leader.map { $0.place != stale } ?? false }
-        try #require(simulation.run(withinMilliseconds: 3000, until: leads), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 3000) { simulation.leader.map { $0.place != stale } ?? false }
         try simulation.put("key", "new", at: followers[0])
         #expect(try simulation.ask(.get("key"), at: stale).isUnavailable)
         #expect(try #require(simulation.answers[early]).isUnavailable)

@@ -27,9 +27,7 @@ import Tiers
     }
 
     @Test func aGroupOfOneServes() throws {
-        var settings = SimulationSettings()
-        settings.nodes = 1
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: 1)
         try simulation.put("key", "value", at: 0)
         simulation.crash(0)
         simulation.start(0)
@@ -115,8 +113,7 @@ import Tiers
         #expect(simulation.answers[write] == nil, "\(String(describing: simulation.answers[write]))")
         simulation.network.losesAnswer = nil
         for node in followers { simulation.nodes[node].diskMicroseconds = nil }
-        try #require(
-            simulation.run(withinMilliseconds: 3000) { simulation.answers[write] != nil }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 3000) { simulation.answers[write] != nil }
         guard case .outcome(.put(_, created: true)) = simulation.answers[write] else {
             Issue.record("answered \(String(describing: simulation.answers[write]))")
             return

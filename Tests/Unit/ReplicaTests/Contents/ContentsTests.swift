@@ -24,10 +24,6 @@ import Tiers
         settings.replica.contents.inlineBytes = 0
         settings.replica.contents.backupHoldMilliseconds = 20_000
         let simulation = try Simulation.formed(settings)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest }
-            })
         let roles = try simulation.roles()
         (self.simulation, leader, follower, other) = (simulation, roles.leader, roles.followers[0], roles.followers[1])
     }

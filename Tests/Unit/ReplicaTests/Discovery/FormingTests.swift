@@ -126,8 +126,7 @@ import Tiers
         try simulation.put("key", "value", at: 0)
         simulation.nodes[1].diskMicroseconds = 50...5000
         simulation.start(1)
-        let isNamed = { simulation.nodes[1].clusterInFormat != .none }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isNamed), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { simulation.nodes[1].clusterInFormat != .none }
         #expect(try #require(simulation.nodes[1].replica).raft.persistedIndex > 0)
         simulation.crash(1)
         simulation.start(1)
@@ -139,14 +138,13 @@ import Tiers
         let simulation = Simulation(SimulationSettings(), seed: 6)
         simulation.startAll()
         var late: SimulatedNode?
-        try #require(
-            simulation.run(withinMilliseconds: 5000) {
-                late = simulation.nodes.first {
-                    guard let replica = $0.replica else { return false }
-                    return replica.raft.log.lastIndex > 0 && replica.discovery.isForming && !replica.raft.isLeader
-                }
-                return late != nil
-            })
+        try simulation.wait(withinMilliseconds: 5000) {
+            late = simulation.nodes.first {
+                guard let replica = $0.replica else { return false }
+                return replica.raft.log.lastIndex > 0 && replica.discovery.isForming && !replica.raft.isLeader
+            }
+            return late != nil
+        }
         let node = try #require(late)
         let replica = try #require(node.replica)
         let other = try #require(simulation.nodes.first { $0.place != node.place }?.replica)

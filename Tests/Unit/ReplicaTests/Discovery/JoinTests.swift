@@ -175,8 +175,7 @@ import Tiers
         simulation.network.isolate(3)
         #expect(try #require(simulation.committed.member(named: "n4")).isToBePromoted)
         simulation.crash(leader)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { simulation.leader?.replica?.raft.hasCommittedInTerm == true })
+        try simulation.wait(withinMilliseconds: 5000) { simulation.leader?.replica?.raft.hasCommittedInTerm == true }
         #expect(simulation.committed.voters.count == 3)
         simulation.network.heal()
         try simulation.awaitVoters(["n1", "n2", "n3", "n4"])
@@ -195,8 +194,7 @@ import Tiers
         try #require(simulation.run(withinMilliseconds: 3000) { (0..<3).allSatisfy { addresses($0) == all } })
         simulation.nodes[3].joinSettings = JoinSettings(target: "n2:7000", asLearner: false)
         simulation.start(3)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { (0..<4).allSatisfy { addresses($0) == all + ["n4:8000"] } })
+        try simulation.wait(withinMilliseconds: 5000) { (0..<4).allSatisfy { addresses($0) == all + ["n4:8000"] } }
         try simulation.change(.leave(nodeID: "n4"), at: 0)
         #expect(addresses(try simulation.roles().leader) == all)
         // What is said is said once.

@@ -59,8 +59,7 @@ import Tiers
     {
         let simulation = try Simulation.loneNodes(2, seed: seed)
         for place in 0...1 { restart(place, joining: 1 - place, in: simulation) }
-        let isInvited = { simulation.nodes.contains { $0.boot > 2 } }
-        try #require(simulation.run(withinMilliseconds: 60_000, until: isInvited))
+        try simulation.wait(withinMilliseconds: 60_000) { simulation.nodes.contains { $0.boot > 2 } }
         try simulation.awaitMembers(["n1", "n2"], at: 0)
     }
 

@@ -15,9 +15,7 @@ import Tiers
 
     /// A cluster whose nodes were restarted with further addresses on their list, at which nodes of other clusters answer.
     private static func meeting(_ nodes: Int) throws -> Simulation {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: nodes)
         simulation.run(forMilliseconds: 2000)
         for node in simulation.nodes {
             simulation.kill(node.place)
@@ -25,8 +23,9 @@ import Tiers
             node.peers = (others + strangers).map { PeerSpecification(nodeID: nil, address: $0) }
             simulation.start(node.place)
         }
-        let isUp = { simulation.nodes.allSatisfy { $0.replica?.status(now: simulation.now).isReady == true } }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isUp), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) {
+            simulation.nodes.allSatisfy { $0.replica?.status(now: simulation.now).isReady == true }
+        }
         for node in simulation.nodes {
             for address in strangers { greet(try simulation.replica(node.place), from: address, simulation) }
         }

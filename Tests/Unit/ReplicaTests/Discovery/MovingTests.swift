@@ -56,8 +56,9 @@ import Tiers
             node.address = "elsewhere\(turn):7000"
             node.isAddressExplicit = true
             simulation.start(place)
-            let isKnown = { simulation.committed.member(named: node.nodeID)?.address == node.address }
-            try #require(simulation.run(withinMilliseconds: 10_000, until: isKnown), "\(simulation.troubles)")
+            try simulation.wait(withinMilliseconds: 10_000) {
+                simulation.committed.member(named: node.nodeID)?.address == node.address
+            }
             try simulation.put("key", "value", at: place)
         }
         try simulation.converge()

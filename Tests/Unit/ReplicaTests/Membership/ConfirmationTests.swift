@@ -15,9 +15,7 @@ import Tiers
     }
 
     @Test func aLeaderWhoseOwnDiskIsSlowNamesIt() throws {
-        var settings = SimulationSettings()
-        settings.nodes = 1
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: 1)
         simulation.nodes[0].diskMicroseconds = 5_000_000...5_000_000
         simulation.submit(.put("key", "value"), to: 0)
         simulation.run(forMilliseconds: 4500)
@@ -51,15 +49,12 @@ import Tiers
     /// The leader has lost its connections for the log. Heartbeats go on.
     @Test(.slow, arguments: [3, 5])
     func anotherLeadsThatReachesTheOthers(nodes: Int) throws {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: nodes)
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
         simulation.network.refuse(.log, from: leader)
         simulation.submit(.put("key", "first"), to: followers[0])
-        let hasChanged = { simulation.leader.map { $0.place != leader } ?? false }
-        try #require(simulation.run(withinMilliseconds: 10_000, until: hasChanged), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) { simulation.leader.map { $0.place != leader } ?? false }
         try simulation.put("key", "second", at: leader)
         let areReady = { simulation.nodes.allSatisfy { (try? Self.isReady(simulation, $0.place)) ?? false } }
         #expect(simulation.run(withinMilliseconds: 5000, until: areReady), "\(simulation.troubles)")
@@ -100,8 +95,7 @@ import Tiers
         let (leader, followers) = try simulation.roles()
         for follower in followers { simulation.nodes[follower].diskMicroseconds = 10_000_000...10_000_000 }
         simulation.submit(.put("key", "value"), to: leader)
-        let isUnready = { (try? Self.isReady(simulation, followers[0])) == false }
-        try #require(simulation.run(withinMilliseconds: 6000, until: isUnready), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 6000) { (try? Self.isReady(simulation, followers[0])) == false }
         #expect(simulation.leader?.place == leader)
         #expect(!simulation.reports.contains { $0.contains("stepping down as leader") })
     }

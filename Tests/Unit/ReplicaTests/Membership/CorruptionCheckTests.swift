@@ -81,10 +81,9 @@ import Tiers
         simulation.run(forMilliseconds: Self.interval - 100)
         var ids: [ClientRequest.ID] = []
         simulation.flood(.get("key"), at: [wrong]) { id, _ in ids.append(id) }
-        try #require(
-            simulation.run(withinMilliseconds: 2 * Self.interval) {
-                simulation.nodes[wrong].replica?.isCorrupt ?? false
-            })
+        try simulation.wait(withinMilliseconds: 2 * Self.interval) {
+            simulation.nodes[wrong].replica?.isCorrupt ?? false
+        }
         let waiting = ids.filter { simulation.answers[$0] == nil }
         try #require(!waiting.isEmpty)
         try #require(simulation.run(withinMilliseconds: 5000) { waiting.allSatisfy { simulation.answers[$0] != nil } })
@@ -104,9 +103,7 @@ import Tiers
         let refusal = try simulation.refusal(of: .transfer(to: simulation.nodes[wrong].nodeID), at: leader)
         #expect(refusal.message.contains("differs from the majority's"))
         simulation.crash(leader)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { simulation.leader.map { $0.place != leader } ?? false },
-            "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { simulation.leader.map { $0.place != leader } ?? false }
         #expect(try simulation.roles().leader != wrong)
     }
 
@@ -118,10 +115,9 @@ import Tiers
         simulation.run(forMilliseconds: Self.interval - 100)
         var ids: [(ClientRequest.ID, Int)] = []
         simulation.flood(.put("other", "x"), at: [0, 1, 2]) { ids.append(($0, $1)) }
-        try #require(
-            simulation.run(withinMilliseconds: 2 * Self.interval) {
-                simulation.nodes[wrong].replica?.isCorrupt ?? false
-            })
+        try simulation.wait(withinMilliseconds: 2 * Self.interval) {
+            simulation.nodes[wrong].replica?.isCorrupt ?? false
+        }
         let open = ids.filter { simulation.answers[$0.0] == nil }
         try #require(open.contains { $0.1 == wrong } && open.contains { $0.1 != wrong })
         try #require(simulation.run(withinMilliseconds: 5000) { open.allSatisfy { simulation.answers[$0.0] != nil } })
@@ -187,10 +183,9 @@ import Tiers
         simulation.crash(followers[2])
         simulation.crash(followers[3])
         try simulation.corrupt(followers[0])
-        try #require(
-            simulation.run(withinMilliseconds: 3 * Self.interval) {
-                simulation.nodes[leader].replica?.comparisonStatus.isMismatch ?? false
-            })
+        try simulation.wait(withinMilliseconds: 3 * Self.interval) {
+            simulation.nodes[leader].replica?.comparisonStatus.isMismatch ?? false
+        }
         #expect(try simulation.comparison(at: leader).corruptMembers.isEmpty)
         simulation.start(followers[2])
         try simulation.awaitConviction(of: followers[0])
@@ -216,10 +211,9 @@ import Tiers
             target: simulation.nodes[followers[1]].address, asLearner: false)
         simulation.start(wrong)
         try simulation.awaitVoters(["n1", "n2", "n3"])
-        try #require(
-            simulation.run(withinMilliseconds: 3 * Self.interval) {
-                simulation.nodes.allSatisfy { $0.replica?.comparisonStatus.isMismatch == false }
-            }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 3 * Self.interval) {
+            simulation.nodes.allSatisfy { $0.replica?.comparisonStatus.isMismatch == false }
+        }
         #expect(try simulation.get("key", at: wrong) == "right")
     }
 
@@ -234,19 +228,17 @@ import Tiers
         simulation.crash(late)
         let index = try simulation.comparison(at: leader).index
         let writer = Writer(simulation)
-        try #require(
-            simulation.run(withinMilliseconds: 20_000) {
-                guard let replica = simulation.nodes[leader].replica else { return false }
-                return replica.snapshotPosition.index > replica.stateMachine.comparison.index
-                    && replica.stateMachine.comparison.index > index && replica.raft.log.firstIndex > index
-            }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 20_000) {
+            guard let replica = simulation.nodes[leader].replica else { return false }
+            return replica.snapshotPosition.index > replica.stateMachine.comparison.index
+                && replica.stateMachine.comparison.index > index && replica.raft.log.firstIndex > index
+        }
         writer.stop()
         simulation.start(late)
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) {
-                simulation.nodes[late].replica.map { $0.snapshotPosition.index > index && !$0.isInstallingSnapshot }
-                    ?? false
-            }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) {
+            simulation.nodes[late].replica.map { $0.snapshotPosition.index > index && !$0.isInstallingSnapshot }
+                ?? false
+        }
         try simulation.awaitComparison()
         #expect(try simulation.comparison(at: late).isMismatch == false)
     }

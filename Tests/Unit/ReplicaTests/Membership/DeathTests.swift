@@ -12,9 +12,7 @@ import Tiers
 @Suite struct DeathTests {
     @Test(.slow, arguments: [3, 5], [0, 1, 50, 250, 450, 550, 2000] as [UInt64])
     func aLeaveThatWouldStopTheClusterIsRefused(nodes: Int, milliseconds: UInt64) throws {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: nodes)
         let (leader, followers) = try simulation.roles()
         let dead = followers.prefix((nodes - 1) / 2)
         for place in dead { simulation.crash(place) }
@@ -40,8 +38,7 @@ import Tiers
             simulation.nodes[1].replica.map { $0.raft.log.lastIndex == simulation.nodes[0].replica?.raft.log.lastIndex }
                 ?? false
         }
-        try #require(
-            simulation.run(withinMilliseconds: 3000) { simulation.committed.members.count == 2 && hasCaughtUp() })
+        try simulation.wait(withinMilliseconds: 3000) { simulation.committed.members.count == 2 && hasCaughtUp() }
         simulation.crash(1)
         try #require(simulation.committed.member(named: "n2")?.isLearner == true)
         simulation.run(forMilliseconds: 3000)

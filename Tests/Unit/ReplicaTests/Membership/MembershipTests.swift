@@ -28,8 +28,7 @@ import Tiers
             let leader = try simulation.roles().leader
             let other = try #require(simulation.members.first { $0.place != leader }).place
             try simulation.change(.leave(nodeID: simulation.nodes[leader].nodeID), at: other)
-            try #require(
-                simulation.run(withinMilliseconds: 2000) { simulation.leader.map { $0.place != leader } ?? false })
+            try simulation.wait(withinMilliseconds: 2000) { simulation.leader.map { $0.place != leader } ?? false }
             simulation.run(forMilliseconds: 300)
         }
         writer.stop()
@@ -86,8 +85,9 @@ import Tiers
         let (leader, followers) = try simulation.roles()
         try simulation.change(.transfer(to: simulation.nodes[followers[0]].nodeID), at: leader)
         simulation.crash(leader)
-        let isLed = { simulation.nodes[followers[0]].replica?.raft.canReconfigure == true }
-        try #require(simulation.run(withinMilliseconds: 3000, until: isLed), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 3000) {
+            simulation.nodes[followers[0]].replica?.raft.canReconfigure == true
+        }
         let name = simulation.nodes[followers[1]].nodeID
         simulation.run(forMilliseconds: 600)
         #expect(try simulation.refusal(of: .leave(nodeID: name), at: followers[0]).code == .conflict)
@@ -113,12 +113,11 @@ import Tiers
         simulation.wipe(leaver.place)
         leaver.joinSettings = JoinSettings(target: simulation.nodes[leader].address, asLearner: false)
         simulation.start(leaver.place)
-        let isBackUncommitted = {
+        try simulation.wait(withinMilliseconds: 10_000) {
             let raft = asked.replica?.raft
             return raft?.configuration.member(named: leaver.nodeID) != nil
                 && raft?.committedConfiguration.configuration.member(named: leaver.nodeID) == nil
         }
-        try #require(simulation.run(withinMilliseconds: 10_000, until: isBackUncommitted), "\(simulation.troubles)")
         try simulation.change(.leave(nodeID: leaver.nodeID), at: asked.place)
         simulation.run(forMilliseconds: 500)
         #expect(simulation.committed.member(named: leaver.nodeID) == nil)
@@ -137,9 +136,7 @@ import Tiers
 
     @Test(.slow, arguments: [100, 300, 600, 1000, 1500, 2000, 3000, 5000] as [UInt64])
     func aLeaveSurvivesItsLeader(microseconds: UInt64) throws {
-        var settings = SimulationSettings()
-        settings.nodes = 5
-        let simulation = try Simulation.formed(settings, seed: microseconds)
+        let simulation = try Simulation.formed(nodes: 5, seed: microseconds)
         let (leader, followers) = try simulation.roles()
         let id = simulation.administer(.leave(nodeID: simulation.nodes[followers[0]].nodeID), at: followers[1])
         simulation.run(forMicroseconds: microseconds)
@@ -174,8 +171,7 @@ import Tiers
         let simulation = try Simulation.formed(settings)
         let (leader, followers) = try simulation.roles()
         try simulation.change(.leave(nodeID: simulation.nodes[followers[0]].nodeID), at: leader)
-        try #require(
-            simulation.run(withinMilliseconds: 2000) { simulation.nodes[followers[0]].replica?.raft.isRemoved == true })
+        try simulation.wait(withinMilliseconds: 2000) { simulation.nodes[followers[0]].replica?.raft.isRemoved == true }
         simulation.run(forMilliseconds: 500)
         simulation.kill(followers[0])
         simulation.nodes[followers[0]].joinSettings = JoinSettings(

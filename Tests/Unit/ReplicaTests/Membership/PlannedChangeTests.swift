@@ -61,8 +61,7 @@ import Tiers
             ids += places.map { simulation.submit(body, to: $0) }
             simulation.run(forMilliseconds: 1)
         }
-        let isAnswered = simulation.run(withinMilliseconds: 5_000) { ids.allSatisfy { simulation.answers[$0] != nil } }
-        try #require(isAnswered, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5_000) { ids.allSatisfy { simulation.answers[$0] != nil } }
         let failures = ids.compactMap { if case .failed(let failure) = simulation.answers[$0] { failure } else { nil } }
         #expect(failures.first == nil, "\(simulation.troubles)")
     }

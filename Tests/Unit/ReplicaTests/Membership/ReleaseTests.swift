@@ -46,10 +46,9 @@ import Tiers
         simulation.wipe(node.place)
         node.version = "0.1.0"
         simulation.start(node.place)
-        let isTold = {
+        try simulation.wait(withinMilliseconds: 10_000) {
             (try? simulation.replica(leader))?.troubles.contains { $0.message.contains("runs raftd 0.1.0") } ?? false
         }
-        try #require(simulation.run(withinMilliseconds: 10_000, until: isTold), "\(simulation.troubles)")
         #expect(simulation.committed.member(named: node.nodeID)?.instance == nil)
         simulation.kill(node.place)
         node.version = Version.current

@@ -24,10 +24,9 @@ import Tiers
             requests.append(simulation.submit(.get("key"), to: step % 3))
             simulation.run(forMicroseconds: 100)
         }
-        let isDone = {
+        try simulation.wait(withinMilliseconds: 3000) {
             simulation.adminAnswers[transfer] != nil && requests.allSatisfy { simulation.answers[$0] != nil }
         }
-        try #require(simulation.run(withinMilliseconds: 3000, until: isDone), "\(simulation.troubles)")
         #expect(simulation.adminAnswers[transfer] == .done)
         #expect(try simulation.roles().leader == followers[0])
         for request in requests {
@@ -69,9 +68,7 @@ import Tiers
 
     @Test(.slow, arguments: [2, 3, 5], 1...5 as ClosedRange<UInt64>)
     func aLeaderThatStopsHandsOver(nodes: Int, seed: UInt64) throws {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        let simulation = try Simulation.formed(settings, seed: seed)
+        let simulation = try Simulation.formed(nodes: nodes, seed: seed)
         let (leader, followers) = try simulation.roles()
         let requests = followers.map { simulation.submit(.put("n\($0)", "value"), to: $0) }
         simulation.stop(leader)
@@ -98,9 +95,7 @@ import Tiers
     }
 
     @Test func aGroupOfOneStopsAtOnce() throws {
-        var settings = SimulationSettings()
-        settings.nodes = 1
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: 1)
         simulation.stop(0)
         #expect(try simulation.milliseconds { !simulation.nodes[0].isRunning } < 50)
     }

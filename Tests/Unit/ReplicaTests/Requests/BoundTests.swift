@@ -32,8 +32,7 @@ import Tiers
         let simulation = try Simulation.formed()
         let follower = try #require(simulation.nodes[try simulation.roles().followers[0]].replica)
         simulation.submit(.get("key"), to: try simulation.roles().followers[0])
-        let isAsked = { follower.reads.asked.isEmpty == false }
-        try #require(simulation.run(withinMilliseconds: 100, until: isAsked), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 100) { follower.reads.asked.isEmpty == false }
         let round = try #require(follower.reads.asked.first).round
         let leader = try #require(simulation.nodes[try simulation.roles().leader].replica)
         let header = leader.raft.header(for: follower.identity.instance)

@@ -16,9 +16,7 @@ import Testing
     /// Asks for everything in one turn, and waits for the answers.
     private func askAll(_ bodies: [ClientRequest.Body], at node: Int, of simulation: Simulation) throws -> [Answer] {
         let ids = bodies.map { simulation.submit($0, to: node) }
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) { ids.allSatisfy { simulation.answers[$0] != nil } },
-            "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) { ids.allSatisfy { simulation.answers[$0] != nil } }
         return ids.compactMap { simulation.answers[$0] }
     }
 

@@ -12,17 +12,6 @@ import Tiers
     private static let name = Array("task".utf8)
     private static let milliseconds: UInt64 = 3000
 
-    private static func cluster(
-        seed: UInt64 = 1, _ change: (inout SimulationSettings) -> Void = { _ in }
-    ) throws -> Simulation {
-        var settings = SimulationSettings()
-        change(&settings)
-        let simulation = try Simulation.formed(settings, seed: seed)
-        let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest } }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isUpgraded), "\(simulation.troubles)")
-        return simulation
-    }
-
     private static func grant(_ name: [UInt8] = name) -> ClientRequest.Body {
         .write(.lease(.grant(name: name, owner: [0x77], value: [], milliseconds: milliseconds)))
     }
@@ -59,12 +48,13 @@ import Tiers
     }
 
     @Test(.slow) func aLeaseThatNobodyRenewsLastsItsTimeAndEnds() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let asked = simulation.now
         let token = try Self.token(Self.grant(), simulation)
         let hasEnded = { simulation.nodes.contains { Self.known(simulation, at: $0.place) == 0 } }
-        let isGranted = { simulation.nodes.allSatisfy { Self.known(simulation, at: $0.place) == token } }
-        try #require(simulation.run(withinMilliseconds: 1000, until: isGranted), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 1000) {
+            simulation.nodes.allSatisfy { Self.known(simulation, at: $0.place) == token }
+        }
         try #require(simulation.run(withinMilliseconds: 3 * Self.milliseconds, until: hasEnded), "it never ended")
         #expect(simulation.now.milliseconds(since: asked) >= Self.milliseconds)
         // Its owner wakes up late.
@@ -78,10 +68,9 @@ import Tiers
 
     /// A new leader finds them over several turns, and ends them with several commands.
     @Test(.slow) func moreThanATurnLooksAtLastTheirTimeAndEnd() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let asked = (0..<2100).map { simulation.submit(Self.grant(Array("task \($0)".utf8)), to: 0) }
-        let areGranted = { asked.allSatisfy { simulation.answers[$0] != nil } }
-        try #require(simulation.run(withinMilliseconds: 2000, until: areGranted), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 2000) { asked.allSatisfy { simulation.answers[$0] != nil } }
         let (leader, followers) = try simulation.roles()
         let survivor = simulation.nodes[followers[0]]
         let count = {
@@ -101,7 +90,7 @@ import Tiers
     }
 
     @Test(.slow) func manyAreRenewedByOneRequestAndOthersEnd() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let names = ["a", "b", "left alone"].map { Array($0.utf8) }
         let claims = try names.map { LeaseClaim(name: $0, token: try Self.token(Self.grant($0), simulation)) }
         let renewal = ClientRequest.Body.read(.renew(Array(claims.dropLast())), .linearizable)
@@ -119,7 +108,7 @@ import Tiers
 
     @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func whoRenewsInTimeNeverLosesItWhateverHappensToLeaders(seed: UInt64) throws {
-        let simulation = try Self.cluster(seed: seed)
+        let simulation = try Simulation.formed(seed: seed)
         var random = SeededRandom(seed: seed)
         let token = try Self.token(Self.grant(), simulation)
         let renewal = ClientRequest.Body.read(
@@ -143,7 +132,7 @@ import Tiers
 
     /// Its clock says that all have ended, and the renewals of that time lie in its sockets.
     @Test(.slow) func aLeaderThatWasStoppedEndsNoLeaseOfALiveOwner() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let names = (0..<100).map { Array("task \($0)".utf8) }
         let tokens = try names.map { try Self.token(Self.grant($0), simulation) }
         let (leader, followers) = try simulation.roles()
@@ -167,16 +156,14 @@ import Tiers
     /// What depends on it may follow once every member's directory refuses older programs.
     @Test(arguments: [1, 3])
     func theLogSaysThatAllMembersKnowLostLeases(nodes: Int) throws {
-        let simulation = try Self.cluster {
-            $0.nodes = nodes
-        }
+        let simulation = try Simulation.formed(nodes: nodes)
         _ = try Self.token(Self.grant(), simulation)
         let isUpgraded = { simulation.nodes.allSatisfy { $0.replica?.stateMachine.diskFormat == .newest } }
         #expect(simulation.run(withinMilliseconds: 5000, until: isUpgraded), "\(simulation.troubles)")
     }
 
     @Test func aNodeAloneThatWasStoppedEndsNoLeaseOfALiveOwner() throws {
-        let simulation = try Self.cluster { $0.nodes = 1 }
+        let simulation = try Simulation.formed(nodes: 1)
         let claim = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         let renewal = ClientRequest.Body.read(.renew([claim]), .linearizable)
         simulation.pause(0)
@@ -189,7 +176,7 @@ import Tiers
     }
 
     @Test func aStallExtendsALeaseByItsLengthOnly() throws {
-        let simulation = try Self.cluster { $0.nodes = 1 }
+        let simulation = try Simulation.formed(nodes: 1)
         _ = try Self.token(Self.grant(), simulation)
         let isHeld = { simulation.nodes[0].replica?.stateMachine.lease(Self.name) != nil }
         simulation.run(forMilliseconds: Self.milliseconds - 500)
@@ -204,7 +191,9 @@ import Tiers
 
     /// Heartbeats are faster than the disks here: the renewal could be confirmed before the end of the lease is.
     @Test(.slow) func aRenewalThatComesWhileItsLeaseEndsIsToldSo() throws {
-        let simulation = try Self.cluster { $0.diskMicroseconds = 50_000...50_000 }
+        var settings = SimulationSettings()
+        settings.diskMicroseconds = 50_000...50_000
+        let simulation = try Simulation.formed(settings)
         let claim = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         simulation.run(forMilliseconds: Self.milliseconds)
         let leader = try simulation.roles().leader
@@ -219,7 +208,7 @@ import Tiers
 
     /// The entry that ends the lease is in its log and may still be committed: so a renewal is either refused or worth its time.
     @Test(.slow) func aLeaderThatIsToStopStillKnowsWhichLeasesEnd() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let claim = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         let renewal = ClientRequest.Body.read(.renew([claim]), .linearizable)
         simulation.run(forMilliseconds: Self.milliseconds)
@@ -237,7 +226,7 @@ import Tiers
 
     /// The entry that ends its lease is stuck: only its own renewal is too late.
     @Test(.slow) func aLateRenewalHoldsNobodyUp() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let late = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         let (leader, followers) = try simulation.roles()
         simulation.run(forMilliseconds: Self.milliseconds)
@@ -261,7 +250,7 @@ import Tiers
 
     /// Whoever asks again with the same key may have slept in between.
     @Test(.slow) func aRepeatedRequestIsGrantedOnlyWhatLasts() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         guard case .write(let grant, _) = Self.grant() else { throw Violation("no write") }
         let acquire = ClientRequest.Body.write(grant, key: IdempotencyKey(scope: [1], fingerprint: 1))
         let token = try Self.token(acquire, simulation)
@@ -278,7 +267,7 @@ import Tiers
 
     /// The name and the token of two leases say nothing about either.
     @Test(.slow) func aWrongClaimRenewsNothing() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let token = try Self.token(Self.grant(), simulation)
         let renewal = ClientRequest.Body.read(.renew([LeaseClaim(name: [0x68], token: token)]), .linearizable)
         let hasEnded = { Self.known(simulation, at: 0) == 0 }
@@ -292,15 +281,14 @@ import Tiers
 
     /// No message takes more than so many leases, and a follower whose leader is silent collects them.
     @Test(.slow) func moreRenewalsThanAMessageTakesGoInSeveral() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         simulation.pause(leader)
         let claims = (0..<100_000).map { LeaseClaim(name: [0x68], token: .max - UInt64($0)) }
         let ids = (0..<12).map { _ in simulation.submit(.read(.renew(claims), .linearizable), to: followers[0]) }
         simulation.run(forMilliseconds: 200)
         simulation.resume(leader)
-        let areAnswered = { ids.allSatisfy { simulation.answers[$0] != nil } }
-        try #require(simulation.run(withinMilliseconds: 2000, until: areAnswered), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 2000) { ids.allSatisfy { simulation.answers[$0] != nil } }
         for id in ids {
             guard case .renewed(let times) = simulation.answers[id] else { throw Violation("no answer") }
             #expect(times.allSatisfy { $0 == nil })
@@ -308,7 +296,7 @@ import Tiers
     }
 
     @Test(.slow) func withoutAMajorityNoneEndsAndANewLeaderBeginsAnew() throws {
-        let simulation = try Self.cluster()
+        let simulation = try Simulation.formed()
         let token = try Self.token(Self.grant(), simulation)
         let (leader, followers) = try simulation.roles()
         for place in followers { simulation.kill(place) }

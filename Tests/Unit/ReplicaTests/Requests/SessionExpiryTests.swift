@@ -46,9 +46,7 @@ import Tiers
     }
 
     @Test func theFirstStepOnANodeAloneHasARevision() throws {
-        var settings = SimulationSettings()
-        settings.nodes = 1
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed(nodes: 1)
         let step = SessionEntry(inputHeap: nil, outputHeap: [0x68], outputFS: nil, code: [])
         let answer = try simulation.ask(
             .write(.session(SessionCommand([0x61], .append(step, expecting: .anything)))), at: 0)

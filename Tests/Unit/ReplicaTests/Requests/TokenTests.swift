@@ -13,13 +13,6 @@ import Tiers
         name: [0x74], AccessToken.Secret(id: 1, digest: [UInt8](repeating: 7, count: 32)), .everything, expiresAt: nil,
         by: [])
 
-    /// A cluster in which every node has heard of every release, and no release is older than 0.3, except perhaps that of one node.
-    private static func cluster(nodes: Int) throws -> Simulation {
-        var settings = SimulationSettings()
-        settings.nodes = nodes
-        return try Simulation.formed(settings)
-    }
-
     @Test func aJoiningNodeAdmitsNobodyBeforeItKnowsTheTokens() throws {
         var settings = SimulationSettings()
         (settings.nodes, settings.founders) = (2, 1)
@@ -31,7 +24,7 @@ import Tiers
 
     @Test(arguments: [1, 3])
     func tokensAreTakenEverywhere(nodes: Int) throws {
-        let simulation = try Self.cluster(nodes: nodes)
+        let simulation = try Simulation.formed(nodes: nodes)
         for node in 0..<nodes {
             guard case .outcome(.token(let outcome)) = try simulation.ask(.write(.token(Self.token)), at: node) else {
                 throw Violation("not created: \(simulation.troubles)")

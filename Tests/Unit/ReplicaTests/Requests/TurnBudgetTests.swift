@@ -25,8 +25,7 @@ import Tiers
         let budget = Budget()
         follower.budget = budget
         try simulation.put("key", "value", at: leader)
-        try #require(
-            simulation.run(withinMilliseconds: 200) { follower.raft.commitIndex > follower.stateMachine.lastApplied })
+        try simulation.wait(withinMilliseconds: 200) { follower.raft.commitIndex > follower.stateMachine.lastApplied }
         #expect(follower.tokenStanding(now: simulation.now) == .current)
         let secret = AccessToken.Secret(id: 1, digest: [UInt8](repeating: 7, count: 32))
         _ = try simulation.ask(

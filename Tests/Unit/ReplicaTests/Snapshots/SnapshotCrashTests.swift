@@ -23,13 +23,10 @@ import Tiers
         for number in 0..<150 { try simulation.put("key-\(number % 20)", "value", at: leader) }
         simulation.start(late)
         let node = simulation.nodes[late]
-        let isLoading = { node.replica?.receiver.isLoading == true }
-        try #require(simulation.run(withinMilliseconds: 5000, until: isLoading), "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { node.replica?.receiver.isLoading == true }
         // The install takes long, and what goes on beside it does not: the leader asks, side files are written.
         node.diskMicroseconds = 500_000...500_000
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { node.replica?.isInstallingSnapshot == true },
-            "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { node.replica?.isInstallingSnapshot == true }
         node.diskMicroseconds = 50...50
         simulation.run(forMilliseconds: 300)
         try #require(node.replica?.isInstallingSnapshot == true, "\(simulation.troubles)")

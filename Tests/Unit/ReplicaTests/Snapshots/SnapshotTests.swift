@@ -105,8 +105,7 @@ import Tiers
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: leader) }
         simulation.start(followers[0])
         let receiver = try #require(simulation.nodes[followers[0]].replica)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { receiver.receiver.offset > 16 << 10 }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { receiver.receiver.offset > 16 << 10 }
         let (offset, reads) = (receiver.receiver.offset, simulation.snapshotReads)
         simulation.network.isolate(followers[0])
         simulation.run(forMilliseconds: 3000)
@@ -126,8 +125,7 @@ import Tiers
         let (leader, followers) = try simulation.roles()
         simulation.network.isolate(leader)
         let lost = simulation.submit(.put("lost", "value"), to: leader)
-        try #require(
-            simulation.run(withinMilliseconds: 5000) { simulation.leader?.place != leader }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 5000) { simulation.leader?.place != leader }
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: followers[0]) }
         #expect(simulation.answers[lost] == nil)
         simulation.network.heal()
@@ -153,17 +151,14 @@ import Tiers
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: leader) }
         simulation.network.heal()
         let late = try #require(simulation.nodes[followers[1]].replica)
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) { late.snapshotPosition.index > 100 && simulation.hasConverged },
-            "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) { late.snapshotPosition.index > 100 && simulation.hasConverged }
         // The other one holds the outcome in any case: the one that has installed it is to lead.
         simulation.network.losesRequest = { request, sender, _ in
             if case .requestVote = request.body { sender == followers[0] } else { false }
         }
         simulation.crash(leader)
         simulation.network.losesAnswer = nil
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) { simulation.answers[write] != nil }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) { simulation.answers[write] != nil }
         guard case .outcome(.put(_, created: true)) = simulation.answers[write] else {
             Issue.record("seed \(seed): answered \(String(describing: simulation.answers[write]))")
             return

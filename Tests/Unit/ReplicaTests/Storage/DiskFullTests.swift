@@ -22,11 +22,10 @@ import Tiers
 
     private func free(_ simulation: Simulation) throws {
         for node in simulation.nodes { node.hasNoSpace = false }
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) {
-                simulation.nodes.allSatisfy { $0.replica?.storageState == .healthy }
-                    && simulation.leader?.replica?.votersWithoutSpace.isEmpty == true
-            }, "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) {
+            simulation.nodes.allSatisfy { $0.replica?.storageState == .healthy }
+                && simulation.leader?.replica?.votersWithoutSpace.isEmpty == true
+        }
         try simulation.converge()
     }
 
@@ -62,10 +61,9 @@ import Tiers
         let simulation = try Simulation.formed()
         // discarded: what the clients hear of it is shown elsewhere
         _ = try fill(simulation, Array(simulation.nodes.indices), at: 0, writes: 60)
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) {
-                simulation.nodes.contains { $0.replica?.snapshotTrouble != nil }
-            })
+        try simulation.wait(withinMilliseconds: 10_000) {
+            simulation.nodes.contains { $0.replica?.snapshotTrouble != nil }
+        }
         for node in simulation.nodes { node.hasNoSpace = false }
         #expect(
             simulation.run(withinMilliseconds: 30_000) {
@@ -186,9 +184,7 @@ import Tiers
         let (leader, followers) = try simulation.roles()
         simulation.nodes[leader].diskMicroseconds = 3_600_000_000...3_600_000_000
         simulation.submit(.put("key", "value"), to: leader)
-        try #require(
-            simulation.run(withinMilliseconds: 10_000) { simulation.leader.map { $0.place != leader } ?? false },
-            "\(simulation.troubles)")
+        try simulation.wait(withinMilliseconds: 10_000) { simulation.leader.map { $0.place != leader } ?? false }
         #expect(simulation.nodes[leader].replica?.storageState == .hung)
         try simulation.put("other", "value", at: followers[0])
         let elections = simulation.elections
