@@ -12,8 +12,7 @@ struct AccessTokenTests {
         private(set) var state = StateMachine()
 
         func after(_ command: TokenCommand, at time: UInt64 = 5) -> Outcome? {
-            let payload = Command.payload(timestamp: time, commandBytes: Command(.token(command)).encode())
-            return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+            state.applyNext(Command(.token(command)), at: time)
         }
     }
 

@@ -12,8 +12,7 @@ import Tiers
 
     @discardableResult
     private mutating func apply(_ operation: Operation, key: IdempotencyKey? = nil) -> Outcome? {
-        let payload = Command.payload(timestamp: time, commandBytes: Command(operation, idempotencyKey: key).encode())
-        return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        state.applyNext(Command(operation, idempotencyKey: key), at: time)
     }
 
     private static func write(_ name: [UInt8] = [0x61], _ change: (inout SessionWrite) -> Void) -> Operation {

@@ -13,9 +13,7 @@ import Testing
         var state = StateMachine()
 
         mutating func apply(_ operation: Operation) {
-            let payload = Command.payload(timestamp: 1000, commandBytes: Command(operation).encode())
-            #expect(
-                state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload)) != nil)
+            #expect(state.applyNext(Command(operation), at: 1000) != nil)
         }
 
         mutating func append(_ code: String, to session: UInt8 = 0x73) {

@@ -28,9 +28,7 @@ import Testing
 
     @discardableResult
     private mutating func apply(_ command: ContentsCommand, key: IdempotencyKey? = nil) throws -> ContentsOutcome? {
-        let payload = Command.payload(
-            timestamp: 1, commandBytes: Command(.contents(command), idempotencyKey: key).encode())
-        let outcome = state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        let outcome = state.applyNext(Command(.contents(command), idempotencyKey: key), at: 1)
         guard case .contents(let decoded) = try Outcome.decode(outcome?.encode() ?? []) else { return nil }
         return decoded
     }

@@ -36,10 +36,7 @@ struct HeapTagsTests {
         var state = StateMachine()
         func apply(_ action: HeapCommand.Action) -> Outcome? {
             let command = Command(.heap(HeapCommand(Self.bytes("h"), action)))
-            return state.apply(
-                LogEntry(
-                    term: 1, index: state.lastApplied + 1, kind: .command,
-                    payload: Command.payload(timestamp: 1, commandBytes: command.encode())))
+            return state.applyNext(command, at: 1)
         }
         let (a, b, c) = (Self.tag("a", "1"), Self.tag("b", "2"), Self.tag("c", "3"))
         #expect(apply(.replace([a, b])) == .heap(.tags([a, b], revision: 1)))

@@ -22,8 +22,7 @@ struct KeyTests {
     func deleteAll() {
         var state = StateMachine()
         func apply(_ operation: Operation) -> Outcome? {
-            let payload = Command.payload(timestamp: 1, commandBytes: Command(operation).encode())
-            return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+            state.applyNext(Command(operation), at: 1)
         }
         let count = KeyValueStore.maximumDeleted + 2
         for number in 0..<count {

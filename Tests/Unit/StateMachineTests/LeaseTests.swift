@@ -11,8 +11,7 @@ import Tiers
         var term: Term = 1
 
         mutating func apply(_ operation: Operation) -> Outcome? {
-            let payload = Command.payload(timestamp: 1000, commandBytes: Command(operation).encode())
-            return state.apply(LogEntry(term: term, index: state.lastApplied + 1, kind: .command, payload: payload))
+            state.applyNext(Command(operation), at: 1000, term: term)
         }
 
         mutating func grant(_ name: String, to owner: String) -> Outcome? {
@@ -181,9 +180,7 @@ import Tiers
         let key = IdempotencyKey(scope: [1], fingerprint: 1)
         let grant = Operation.lease(.grant(name: [0x61], owner: [0x62], value: [], milliseconds: 5000))
         func ask() -> Outcome? {
-            let payload = Command.payload(timestamp: 1000, commandBytes: Command(grant, idempotencyKey: key).encode())
-            return machine.state.apply(
-                LogEntry(term: 1, index: machine.state.lastApplied + 1, kind: .command, payload: payload))
+            machine.state.applyNext(Command(grant, idempotencyKey: key), at: 1000)
         }
         guard case .lease(.held) = ask() else {
             Issue.record("two owners")

@@ -20,8 +20,7 @@ struct MCPSessionTests {
     func life() throws {
         var state = StateMachine()
         func apply(_ command: MCPSessionCommand, at time: UInt64) -> Outcome? {
-            let payload = Command.payload(timestamp: time, commandBytes: Command(.mcpSession(command)).encode())
-            return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+            state.applyNext(Command(.mcpSession(command)), at: time)
         }
         #expect(apply(Self.open(1), at: 1) == .mcpSession(.done))
         let copy = MCPSessionCommand.open(Self.id(1), revision: Self.bytes("x"), sessionLog: Self.bytes("y"))

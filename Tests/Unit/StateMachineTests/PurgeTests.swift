@@ -11,8 +11,13 @@ extension StateMachine {
         let command = Command(
             operation, requestID: request, completedBelow: 0,
             idempotencyKey: key.map { IdempotencyKey(scope: $0, fingerprint: 1) })
-        let payload = Command.payload(timestamp: 1000 + lastApplied, commandBytes: command.encode())
-        return apply(LogEntry(term: 1, index: lastApplied + 1, kind: .command, payload: payload))
+        return applyNext(command, at: 1000 + lastApplied)
+    }
+
+    /// Applies `command` as the next entry, with the leader's clock at `time`.
+    mutating func applyNext(_ command: Command, at time: UInt64, term: Term = 1) -> Outcome? {
+        let payload = Command.payload(timestamp: time, commandBytes: command.encode())
+        return apply(LogEntry(term: term, index: lastApplied + 1, kind: .command, payload: payload))
     }
 
     var encodedSnapshot: [UInt8] {

@@ -21,8 +21,7 @@ private struct Machine {
     @discardableResult
     mutating func apply(_ operation: Operation, key: String? = nil) -> Outcome? {
         let command = Command(operation, idempotencyKey: key.map { IdempotencyKey(scope: bytes($0), fingerprint: 1) })
-        let payload = Command.payload(timestamp: time, commandBytes: command.encode())
-        let outcome = state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        let outcome = state.applyNext(command, at: time)
         #expect((try? outcome.map { try Outcome.decode($0.encode()) }) == outcome)
         return outcome
     }

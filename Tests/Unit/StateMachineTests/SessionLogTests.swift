@@ -20,10 +20,7 @@ struct SessionLogTests {
 
         mutating func apply(_ session: String, _ action: SessionCommand.Action) throws -> SessionOutcome {
             let command = Command(.session(SessionCommand(bytes(session), action)))
-            let outcome = state.apply(
-                LogEntry(
-                    term: 1, index: state.lastApplied + 1, kind: .command,
-                    payload: Command.payload(timestamp: time, commandBytes: command.encode())))
+            let outcome = state.applyNext(command, at: time)
             guard case .session(let outcome) = outcome else {
                 Issue.record("\(String(describing: outcome))")
                 throw CancellationError()

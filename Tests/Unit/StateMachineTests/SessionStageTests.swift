@@ -14,8 +14,7 @@ import Testing
     @discardableResult
     private mutating func apply(_ operation: Operation) -> Outcome? {
         let key = IdempotencyKey(scope: Array("\(state.lastApplied)".utf8), fingerprint: 1)
-        let payload = Command.payload(timestamp: time, commandBytes: Command(operation, idempotencyKey: key).encode())
-        return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        return state.applyNext(Command(operation, idempotencyKey: key), at: time)
     }
 
     private static func stage(

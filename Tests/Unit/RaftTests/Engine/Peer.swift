@@ -182,3 +182,12 @@ extension Ready {
         }
     }
 }
+
+/// Leader of term 1 of members 1 through `size`, the founding entry being committed.
+func settledLeader(size: Int = 3) -> Peer {
+    var peer = Peer(size: size)
+    let others = size == 1 ? [] : (2...size).map(Member.Number.init)
+    if others.isEmpty { peer.timeOut() } else { peer.becomeLeader(by: others) }
+    for other in others { peer.acknowledge(1, by: other) }
+    return peer
+}

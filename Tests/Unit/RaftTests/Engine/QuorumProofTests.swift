@@ -4,14 +4,6 @@ import Testing
 
 /// The proof that the next majority is alive, before the voters change.
 @Suite struct QuorumProofTests {
-    private func settledLeader(size: Int = 3) -> Peer {
-        var peer = Peer(size: size)
-        let others = (2...size).map(Member.Number.init)
-        peer.becomeLeader(by: others)
-        for other in others { peer.acknowledge(1, by: other) }
-        return peer
-    }
-
     private func removing(_ number: Member.Number, from peer: Peer) throws -> Configuration {
         try peer.raft.configuration.removing(nodeID: "n\(number)")
     }

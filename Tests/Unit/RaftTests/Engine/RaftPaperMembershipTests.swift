@@ -4,15 +4,6 @@ import Testing
 
 /// Sentences of the thesis on changes of the members (4.1 to 4.2.2), each a test.
 @Suite struct RaftPaperMembershipTests {
-    /// Leader of term 1 of members 1 through `size`, the founding entry being committed.
-    private func settledLeader(size: Int = 3) -> Peer {
-        var peer = Peer(size: size)
-        let others = size == 1 ? [] : (2...size).map(Member.Number.init)
-        if others.isEmpty { peer.timeOut() } else { peer.becomeLeader(by: others) }
-        for other in others { peer.acknowledge(1, by: other) }
-        return peer
-    }
-
     private func add(_ number: Member.Number, asLearner: Bool = false, _ peer: inout Peer) throws -> Ready {
         let identity = EngineNode.identity(number)
         let next = try peer.raft.configuration.adding(

@@ -4,13 +4,6 @@ import Testing
 
 /// Sentences of the thesis on handing leadership over (3.10), and what goes with it, each a test.
 @Suite struct RaftPaperTransferTests {
-    private func settledLeader() -> Peer {
-        var peer = Peer()
-        peer.becomeLeader(by: [2, 3])
-        for number in [2, 3] as [Member.Number] { peer.acknowledge(1, by: number) }
-        return peer
-    }
-
     /// The member answers the last heartbeat.
     private func answerHeartbeat(_ number: Member.Number, _ peer: inout Peer) -> Ready {
         let response = HeartbeatResponse(round: peer.raft.readRounds.current, isAccepted: true)

@@ -10,7 +10,6 @@ struct Recovered {
     /// The end of the snapshot that it was recovered with, or of nothing.
     var base = LogPosition.zero
 
-    var positions: [LogPosition] { entries.map(\.position) }
 }
 
 extension Recovered {
