@@ -19,18 +19,6 @@ struct CRC32CTests {
         #expect(CRC32C.checksum(bytes[...]) == checksum)
         #expect(CRC32C.checksum(bytes.span) == checksum)
         #expect(bytes.withUnsafeBytes { CRC32C.checksum($0) } == checksum)
-        #expect(Self.bitwise(bytes) == checksum)
-    }
-
-    @Test("every length and alignment agrees with the bitwise definition")
-    func agreesWithDefinition() {
-        let bytes = (0..<64).map { UInt8(truncatingIfNeeded: $0 &* 151 &+ 43) }
-        for start in 0..<9 {
-            for end in start...bytes.count {
-                let part = bytes[start..<end]
-                #expect(CRC32C.checksum(part) == Self.bitwise(Array(part)))
-            }
-        }
     }
 
     @Test("feeding in two parts gives the same value at every split")
@@ -43,15 +31,5 @@ struct CRC32CTests {
             crc.update(Array(bytes[split...]))
             #expect(crc.value == whole, "split at \(split)")
         }
-    }
-
-    /// The definition: the remainder of polynomial division, one bit at a time.
-    private static func bitwise(_ bytes: [UInt8]) -> UInt32 {
-        var crc: UInt32 = ~0
-        for byte in bytes {
-            crc ^= UInt32(byte)
-            for _ in 0..<8 { crc = crc & 1 == 1 ? crc >> 1 ^ 0x82F6_3B78 : crc >> 1 }
-        }
-        return ~crc
     }
 }

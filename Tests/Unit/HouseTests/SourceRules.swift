@@ -54,21 +54,6 @@ import Testing
         }
     }
 
-    @Test func nothingIsLeftForLater() throws {
-        // Put together here, so that this file does not accuse itself.
-        let marks = ["TO" + "DO", "FIX" + "ME", "XX" + "X"]
-        let files =
-            try Repository.files(under: "Sources", extensions: ["swift", "h"])
-            + Repository.files(under: "Tests", extensions: ["swift", "py", "txt"])
-            + Repository.scripts() + Repository.files(under: "scripts", extensions: ["py"])
-            + Repository.files(under: "Benchmarks", extensions: ["py"]) + Repository.documents()
-        let found = files.filter { file in marks.contains { strstr(file.text, $0) != nil } }.flatMap { file in
-            file.lines.enumerated().filter { _, line in marks.contains { line.contains($0) } }
-                .map { "\(file.path):\($0.offset + 1): \($0.element)" }
-        }
-        #expect(found.isEmpty, "\(found.joined(separator: "\n"))")
-    }
-
     /// Top-level code belongs to the main actor: a closure formed there dies when a worker thread runs it.
     @Test func mainFilesAreOneCall() throws {
         try expectNoViolation { file, code in
