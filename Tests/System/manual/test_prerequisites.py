@@ -47,6 +47,7 @@ class Machine:
             (folder / "bin" / name).symlink_to(shutil.which(name))
         python = f'exec {sys.executable} "$@"'
         self.change(LIBRARIES | {"swift": swift(), "python3": python, "id": "echo 0"})
+        self.change({"swiftc": """echo '"runtimeResourcePath": "/usr/lib/swift"'"""})
         self.change({"header": "nghttp2_option_set_max_continuations nghttp2_option_set_stream_reset_rate_limit"})
         self.change({"../clone/.venv/bin/python": f"PYTHONPATH={self.clone}/Tests/Testbed {python}"})
         (self.clone / ".venv/installed").write_text(output_of("sha256sum", self.clone / "pyproject.toml"))
