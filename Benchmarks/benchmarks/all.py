@@ -21,7 +21,7 @@ PARTS = {
     "peers": ["peers --record"],
     "steady": ["steady --record"],
     "conversations": ["conversations --rounds 3 --record"],
-    "langgraph-chat": ["langgraph-chat --threads 5 --long 0 --record"],
+    "langgraph-chat": ["langgraph-chat --threads 5 --record"],
     "langgraph-memory": ["langgraph-memory"],
     "langgraph-files": ["langgraph-files", "langgraph-files --files 30000 --rounds 1"],
     "streams": ["streams --parts ramp --systems raftd redis-replicated --replies 800 --record"],

@@ -1,9 +1,9 @@
-"""Usage: scripts/measure contents [PART…] [--weed PROGRAM] [--mb N] [--seconds S] [--files N] [--runs N] [--out FILE]
+"""Usage: scripts/measure contents [PART…] [--mb N] [--seconds S] [--runs N] [--out FILE]
 
-The contents of heaps on this machine. `large`: one upload to three nodes beside three processes that write and sync,
-and beside SeaweedFS; one read beside openssl and nginx. `small`: heaps of 5 KB a second, beside keys. `neighbours`:
-puts beside uploads, and beside other processes that write as much. `start`: a start with many chunk files. The parts
-that ran replace theirs in FILE. Exit status 1 when a median breaks its bound, or uploads cause an election.
+The contents of heaps on this machine. `large`: one upload to three nodes beside three processes that write and sync;
+one read beside openssl and nginx. `small`: heaps of 5 KB a second, beside keys. `neighbours`: puts beside uploads, and
+beside other processes that write as much. The parts that ran replace theirs in FILE. Exit status 1 when a median breaks
+its bound, or uploads cause an election.
 In `large`, `plain_write` only writes and fsyncs, and has no bound. `three_writers` also includes as much hashing as the
 nodes do, on a CPU without SHA instructions.
 """
@@ -12,7 +12,6 @@ import argparse
 import json
 import math
 import os
-import shutil
 from pathlib import Path
 
 from testbed import children, files
@@ -24,13 +23,12 @@ from testbed.streams import MB
 from benchmarks.bulk.bench import Bench, Figures
 from benchmarks.bulk.large import large_heap
 from benchmarks.bulk.neighbours import neighbours
-from benchmarks.bulk.small import small_objects, start
+from benchmarks.bulk.small import small_objects
 from benchmarks.hashing import has_sha_instructions
 
-PARTS = {"large": large_heap, "small": small_objects, "neighbours": neighbours, "start": start}
+PARTS = {"large": large_heap, "small": small_objects, "neighbours": neighbours}
 BOUNDS = {
     "upload_over_three_writers": (0.5, math.inf),
-    "upload_over_seaweedfs_upload": (1.0, math.inf),
     "read_over_openssl": (0.5, math.inf),
     "p99_uploads_over_writers": (0.0, 1.5),
     "usual_p99_uploads_over_writers": (0.0, 1.5),
@@ -40,19 +38,15 @@ RESULTS = REPOSITORY / ".build" / "contents.json"
 
 def main() -> int:
     options = parse()
-    weed = options.weed and options.weed.resolve()
-    bench = Bench(Programs.find(), options.mb * MB, options.seconds, options.files, weed)
-    setting = {name: getattr(options, name) for name in ("mb", "seconds", "files")} | {
+    bench = Bench(Programs.find(), options.mb * MB, options.seconds)
+    setting = {name: getattr(options, name) for name in ("mb", "seconds")} | {
         "processors": os.cpu_count(),
         "sha_instructions": has_sha_instructions(),
         "raftd": children.first_line(bench.programs.raftd, "--version"),
-        "seaweedfs": weed and children.first_line(weed, "version"),
     }
     results = json.loads(options.out.read_text()) if options.out.exists() else {}
     broken = []
     for part in options.parts or PARTS:
-        if part == "large" and weed is None:
-            print("SeaweedFS is left out: give --weed. conda-forge has it as seaweedfs")
         runs = [PARTS[part](bench) for _ in range(options.runs)]
         broken += report(part, runs)
         results[part] = setting | {"runs": {name: [round(each[name], 3) for each in runs] for name in runs[0]}}
@@ -79,10 +73,8 @@ def report(part: str, runs: list[Figures]) -> list[str]:
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)} (default: all)")
-    parser.add_argument("--weed", type=Path, default=shutil.which("weed"), metavar="PROGRAM", help="SeaweedFS")
     parser.add_argument("--mb", type=int, default=1000, metavar="N", help="of the large heap (default: 1000)")
     parser.add_argument("--seconds", type=float, default=4, metavar="S", help="of a load (default: 4)")
-    parser.add_argument("--files", type=int, default=100_000, metavar="N", help="at a start (default: 100000)")
     parser.add_argument("--runs", type=int, default=3, metavar="N", help="of each part (default: 3)")
     parser.add_argument("--out", type=Path, default=RESULTS, metavar="FILE", help="(default: in .build)")
     options = parser.parse_args()

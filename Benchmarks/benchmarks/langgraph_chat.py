@@ -1,4 +1,4 @@
-"""Usage: scripts/measure langgraph-chat [--threads N] [--long TURNS] [--record]
+"""Usage: scripts/measure langgraph-chat [--threads N] [--record]
 
 A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
 alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry
@@ -43,7 +43,6 @@ Row = tuple[str, dict[str, float], str]
 def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("--threads", type=int, default=10, help=f"chats of {TURNS} turns")
-    parser.add_argument("--long", type=int, default=1100, metavar="TURNS", help="of one more chat, only on raftd")
     records.add_option(parser, "langgraph-chat")
     options = parser.parse_args()
     require("benchmarks")
@@ -51,11 +50,9 @@ def main() -> int:
     with raftd_and_postgres(programs) as (cluster, database):
         urls = {"PostgreSQL": database, "raftd": cluster.wait_leader().url}
         rows = [*compare_chats(urls, options.threads), *compare_steps(urls, 3 * options.threads)]
-        growth = measure_growth(urls["raftd"], options.long)
         urls["raftd"] = archive_all(cluster)
         rows.append(compare_loads(urls, options.threads))
     report(rows, postgres_title(programs), options.record)
-    print(*growth, sep="\n")
     return 0
 
 
@@ -119,22 +116,6 @@ def time_steps(saver: Any, thread: str, turn: int) -> list[float]:
     graph: Any = builder.compile(checkpointer=saver)
     graph.invoke({"messages": messages}, {"configurable": {"thread_id": thread}}, durability="sync")
     return [later - earlier for earlier, later in pairwise(moments)]
-
-
-def measure_growth(url: str, turns: int) -> list[str]:
-    """The bytes per turn from 90 % to 110 % of each milestone."""
-    sizes = [0]
-    with saver_of("raftd", {"raftd": url}) as saver:
-        graph = chat(saver)
-        for _ in range(turns):
-            say(graph, "long")
-            sizes.append(size_of(url, "long"))
-    return [
-        f"A turn around turn {turn} adds {(sizes[turn * 11 // 10] - sizes[turn * 9 // 10]) / turn / 200:.1f} KB; "
-        f"all turns until then, {sizes[turn] / turn / 1000:.1f} KB on average."
-        for turn in (100, 1000)
-        if turn * 11 // 10 <= turns
-    ]
 
 
 def compare_loads(urls: dict[str, str], threads: int) -> Row:

@@ -15,7 +15,7 @@ def small_trial(programs, tmp_path, monkeypatch):
     binaries = dict.fromkeys(["raftd", NO_SNAPSHOTS], programs.raftd)
 
     def create(max_seconds):
-        load = SteadyLoad(rate=100, seconds=0.1, max_seconds=max_seconds, keys=10, is_preloaded=False, value_bytes=10)
+        load = SteadyLoad(rate=100, seconds=0.1, max_seconds=max_seconds, keys=10, value_bytes=10)
         return Trial(binaries, build(tmp_path), load)
 
     return create

@@ -21,15 +21,12 @@ class Bench:
     """Of the large heap, in bytes."""
     seconds: float
     """Of each load."""
-    files: int
-    """The chunk files that a start finds."""
-    weed: Path | None
 
     @contextmanager
-    def cluster(self, count: int = 3) -> Iterator[Cluster]:
+    def cluster(self) -> Iterator[Cluster]:
         with (
             scratch() as folder,
-            Cluster.on_free_ports(self.programs, folder, ["--max-heap-size=16GiB"], count) as nodes,
+            Cluster.on_free_ports(self.programs, folder, ["--max-heap-size=16GiB"]) as nodes,
         ):
             nodes.start()
             yield nodes

@@ -1,4 +1,4 @@
-"""One large heap, written and read with curl, beside the machine's limits and other servers."""
+"""One large heap, written and read with curl, beside the machine's limits and nginx."""
 
 import subprocess
 import time
@@ -13,13 +13,12 @@ from testbed.streams import MB, pieces, wait_complete
 from benchmarks.hashing import software_hashing
 
 from .bench import Bench, Figures, scratch
-from .seaweed import seaweed
 from .writers import three_writers
 
 CURL = ["curl", "-q", "-fsS", "--noproxy", "*"]
 HASH_PASSES = 4
 """Each node hashes the chunks, and the receiving node also the whole heap."""
-RATIOS = [("upload", "plain_write"), ("upload", "three_writers"), ("upload", "seaweedfs_upload"), ("read", "openssl")]
+RATIOS = [("upload", "plain_write"), ("upload", "three_writers"), ("read", "openssl")]
 
 
 def large_heap(bench: Bench) -> Figures:
@@ -32,13 +31,9 @@ def large_heap(bench: Bench) -> Figures:
         seconds |= _raftd(bench, file)
         seconds |= {"openssl": _timed("openssl", "dgst", "-sha256", file), "nginx_read": _nginx(file)}
         seconds |= {"plain_write": _writers(bench.size, nullcontext())}
-        if bench.weed is not None:
-            with scratch() as folder, seaweed(bench.weed, folder) as url:
-                seconds |= {"seaweedfs_upload": _timed(*CURL, "-T", file, url), "seaweedfs_read": _timed(*CURL, url)}
     figures = {f"{name}_mb_per_s": bench.size / MB / taken for name, taken in seconds.items()}
     for own, other in RATIOS:
-        if other in seconds:
-            figures[f"{own}_over_{other}"] = seconds[other] / seconds[own]
+        figures[f"{own}_over_{other}"] = seconds[other] / seconds[own]
     return figures
 
 

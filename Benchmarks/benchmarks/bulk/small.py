@@ -1,10 +1,9 @@
-"""Many small heaps: how fast they are written, and what their files cost a start."""
+"""The rate at which small heaps are written."""
 
 import asyncio
 import os
 import time
 
-from testbed.cluster import Cluster
 from testbed.loop_client import LoopClient
 from testbed.node import NodeFailure
 
@@ -39,20 +38,3 @@ async def _rate(port: int, path: str, clients: int, seconds: float) -> float:
         return count
 
     return sum(await asyncio.gather(*(write() for _ in range(clients)))) / (time.monotonic() - began)
-
-
-def start(bench: Bench) -> Figures:
-    """Until one node is ready, with a warm cache. No heap names the files, so the node asks for the size of each."""
-    with bench.cluster(count=1) as cluster:
-        figures = _restart(cluster, "empty")
-        for _ in range(bench.files):
-            os.mknod(cluster.nodes[0].directory / "contents" / os.urandom(32).hex())
-        os.sync()
-        return figures | _restart(cluster, "with_files")
-
-
-def _restart(cluster: Cluster, name: str) -> Figures:
-    cluster.stop()
-    began = time.monotonic()
-    cluster.start(timeout=600)
-    return {f"{name}_s": time.monotonic() - began, f"{name}_resident_mib": cluster.nodes[0].resident_bytes / 2**20}

@@ -23,8 +23,7 @@ STREAMS: dict[str, dict[str, Any]] = {
         "allow_rollup_hdrs": True,
         "allow_direct": True,
     },
-    # The default limit on consumers would end the ramp of scripts/measure streams before NATS saturates.
-    "append": {"name": "logs", "subjects": ["log.*"], "max_consumers": 100_000},
+    "append": {"name": "logs", "subjects": ["log.*"]},
     "jobs": {"name": "jobs", "subjects": ["jobs"], "retention": "workqueue"},
 }
 """By workload."""

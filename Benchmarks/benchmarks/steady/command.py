@@ -1,4 +1,4 @@
-"""Usage: scripts/measure steady [--systems SYSTEM...] [--rounds N] [--large] [--record] [OPTION...]
+"""Usage: scripts/measure steady [--systems SYSTEM...] [--rounds N] [--record] [OPTION...]
 
 The latency of 1 KiB puts at a fixed rate, on three nodes of raftd, of etcd and of NATS JetStream. Then raftd runs once
 without snapshots, and once with its data in /dev/shm. Latency counts from each request's scheduled time. A run
@@ -29,8 +29,6 @@ from benchmarks.steady.trial import NO_SNAPSHOTS, TMPFS, Run, SteadyLoad, Trial,
 VARIANTS = [NO_SNAPSHOTS, TMPFS]
 """Of raftd. They explain its latency, and have one round each."""
 SYSTEMS = ["raftd", *PEER_PROTOCOLS, *VARIANTS]
-LARGE_FACTOR = 5
-MAX_SECONDS = 120
 FIGURES = {"p50 ms": "p50_ms", "p99 ms": "p99_ms", "max ms": "max_ms", "steal s": "steal_seconds", "MiB": "memory_mib"}
 """The field of each column."""
 
@@ -40,8 +38,7 @@ def main() -> int:
     raftd = Programs.find().raftd
     found = {"raftd": raftd} | binaries.find(options.systems, options.binaries)
     record = records.environment(found)
-    keys = options.keys * (LARGE_FACTOR if options.large else 1)
-    load = SteadyLoad(options.rate, options.seconds, options.max_seconds, keys, options.large)
+    load = SteadyLoad(options.rate, options.seconds, options.max_seconds, options.keys)
     print(", ".join(map(" ".join, record["versions"].items())))
     print(markdown_head("All runs", "system", "seconds", "puts/s", *FIGURES, "snapshots, leader first"), flush=True)
     with TemporaryDirectory(prefix="raftd-loadgen-") as folder:
@@ -88,23 +85,16 @@ def parse() -> argparse.Namespace:
     add("--rounds", type=count, default=3, metavar="N", help="(default: 3)")
     add("--rate", type=count, default=4000, metavar="N", help="puts a second (default: 4,000)")
     add("--seconds", type=positive, default=55, metavar="S", help="the minimum of a run (default: 55)")
-    add(
-        "--max-seconds",
-        type=positive,
-        metavar="S",
-        help=f"the maximum of a run (default: {MAX_SECONDS}; with --large, {LARGE_FACTOR * MAX_SECONDS})",
-    )
+    add("--max-seconds", type=positive, default=120, metavar="S", help="the maximum of a run (default: 120)")
     add("--keys", type=count, default=200_000, metavar="N", help="(default: 200,000)")
-    add("--large", action="store_true", help=f"preloads {LARGE_FACTOR} times the keys")
     add("--binaries", type=Path, metavar="FOLDER", help="that has the peers (default: as scripts/measure peers)")
     records.add_option(parser, "steady")
     options = parser.parse_args()
-    options.max_seconds = options.max_seconds or MAX_SECONDS * (LARGE_FACTOR if options.large else 1)
     if options.seconds > options.max_seconds:
         parser.error(f"--seconds exceeds the maximum of {options.max_seconds:g}: raise --max-seconds")
     is_comparison = "raftd" in options.systems and PEER_PROTOCOLS.keys() & options.systems
-    if options.record and (options.large or not is_comparison):
-        parser.error("--record is for the chart, which needs raftd and a peer in --systems, and no --large")
+    if options.record and not is_comparison:
+        parser.error("--record is for the chart, which needs raftd and a peer in --systems")
     return options
 
 

@@ -14,7 +14,7 @@ from benchmarks.peers.rows import PEER_PROTOCOLS
 from benchmarks.peers.system import System
 from benchmarks.peers.trial import new_system
 
-from .snapshots import SnapshotCounter, approach_snapshot, flags_without_snapshots, force_snapshot, last_applied
+from .snapshots import SnapshotCounter, flags_without_snapshots, last_applied
 
 NO_SNAPSHOTS = "no-snapshots"
 TMPFS = "tmpfs"
@@ -24,8 +24,6 @@ CLIENTS_PER_CONNECTION = 64
 WARM_UP_RATE = 100
 WARM_UP_SECONDS = 3
 """A new raftd node prepares log segments meanwhile."""
-PRELOAD_SHARE = 0.54
-"""After a snapshot of this share of the keys, the next is due soon after the last key."""
 
 
 @dataclass(frozen=True)
@@ -35,7 +33,6 @@ class SteadyLoad:
     """The minimum of a run."""
     max_seconds: float
     keys: int
-    is_preloaded: bool
     value_bytes: int = 1024
 
 
@@ -92,8 +89,6 @@ class Trial:
         if isinstance(system, RaftdSystem) and name == NO_SNAPSHOTS:
             system.flags = flags_without_snapshots(round(self.load.rate * self.min_seconds), self.load.value_bytes)
         with system.running():
-            if self.load.is_preloaded:
-                self._preload(name, system)
             run = self._measure(name, system)
         if name == "raftd" and self.raftd_seconds is None and not lacks_snapshots(name, run.snapshots):
             self.raftd_seconds = int(run.seconds)
@@ -104,23 +99,11 @@ class Trial:
         puts = Load(protocol, "put", CONNECTIONS, CLIENTS_PER_CONNECTION, self.load.keys, self.load.value_bytes)
         return Generator(self.generator, puts, [port])
 
-    def _preload(self, name: str, system: System) -> None:
-        times_snapshot = name != NO_SNAPSHOTS and name not in PEER_PROTOCOLS
-        with self._connect(name, system.client_ports[system.wait_leader()]) as generator:
-            first = round(PRELOAD_SHARE * self.load.keys) if times_snapshot else self.load.keys
-            generator.send(first).check()
-            if isinstance(system, RaftdSystem):
-                force_snapshot(system.cluster)
-            if isinstance(system, RaftdSystem) and times_snapshot:
-                generator.send(self.load.keys - first).check()
-                approach_snapshot(system.cluster, generator, self.load.rate, self.load.value_bytes)
-        os.sync()
-
     def _measure(self, name: str, system: System) -> Run:
         leader = system.wait_leader()
         with self._connect(name, system.client_ports[leader]) as generator:
             generator.run_at(WARM_UP_RATE, WARM_UP_SECONDS).check()
-            # A snapshot that began during the preload does not count. Those of the peers end within the warm-up.
+            # A snapshot that began before the run does not count. Those of the peers end within the warm-up.
             start = last_applied(system.cluster.nodes[leader]) if isinstance(system, RaftdSystem) else 0
             counter = SnapshotCounter(system.snapshot_indexes(), start)
             earliest_end = time.monotonic() + self.min_seconds

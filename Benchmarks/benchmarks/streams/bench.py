@@ -15,22 +15,18 @@ from testbed.running import fresh_folder
 
 from benchmarks.loadgen.compiler import compile_c
 from benchmarks.loadgen.driver import Phase
-from benchmarks.peers.nats_system import NatsSystem
 from benchmarks.peers.raftd_system import RaftdSystem
 from benchmarks.peers.system import System
 
-REDIS_REPLICAS = {"redis": 0, "redis-replicated": 2}
+REDIS = "redis-replicated"
+REPLICAS = 2
 
 
 class RedisSystem(System):
     """A primary, followed by its replicas."""
 
-    def __init__(self, binary: Path, folder: Path, replicas: int):
-        super().__init__(binary, folder)
-        self._replicas = replicas
-
     def start(self) -> None:
-        self.client_ports = free_ports(1 + self._replicas)
+        self.client_ports = free_ports(1 + REPLICAS)
         for number, port in enumerate(self.client_ports):
             (folder := self.folder / str(number)).mkdir()
             role = ["--replicaof", LOOPBACK, str(self.client_ports[0])] if number else []
@@ -42,9 +38,9 @@ class RedisSystem(System):
     def find_leader(self) -> int | None:
         """Once a write is durable on all servers. An idle replica reports that only once a second."""
         with suppress(OSError), socket.create_connection((LOOPBACK, self.client_ports[0]), timeout=9) as connection:
-            connection.sendall(f"SET ready 1\r\nWAITAOF 1 {self._replicas} 5000\r\nQUIT\r\n".encode())
+            connection.sendall(f"SET ready 1\r\nWAITAOF 1 {REPLICAS} 5000\r\nQUIT\r\n".encode())
             with connection.makefile() as lines:
-                return 0 if lines.read().split() == ["+OK", "*2", ":1", f":{self._replicas}", "+OK"] else None
+                return 0 if lines.read().split() == ["+OK", "*2", ":1", f":{REPLICAS}", "+OK"] else None
         return None
 
     def snapshot_indexes(self) -> list[int]:
@@ -76,13 +72,7 @@ class Bench:
     def started(self) -> Iterator[System]:
         """A fresh system. After a NodeFailure, its data and logs are kept."""
         folder = fresh_folder(f"streams-{self.name}")
-        system: System
-        if self.name == "nats":
-            system = NatsSystem(self.binary, folder, "append")
-        elif self.name in REDIS_REPLICAS:
-            system = RedisSystem(self.binary, folder, REDIS_REPLICAS[self.name])
-        else:
-            system = RaftdSystem(self.binary, folder)
+        system = (RedisSystem if self.name == REDIS else RaftdSystem)(self.binary, folder)
         with system.running():
             system.wait_leader()
             yield system

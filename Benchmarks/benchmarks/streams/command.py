@@ -1,6 +1,6 @@
 """Usage: scripts/measure streams [--parts PART...] [--systems SYSTEM...] [OPTION...]
 
-Streams replies of 50 tokens a second, with two readers each, through raftd, Redis Streams and NATS JetStream by turns,
+Streams replies of 50 tokens a second, with two readers each, through raftd and a replicated Redis by turns,
 and prints Markdown tables. `ramp` adds replies until a system saturates. `delay` compares a token that is sent at once
 with a plain append. `soak` runs raftd beside keyed writes and watches. docs/benchmarks/README.md has the method. Exit
 status 1 if a token is lost, duplicated or out of order, another client is disturbed, or raftd misses a goal.
@@ -20,14 +20,12 @@ from testbed.programs import Programs
 from testbed.running import Arguments, run
 
 from benchmarks import comparisons, database_peers, records
-from benchmarks.peers import binaries
 from benchmarks.records import version
 from benchmarks.rounds import interleave
-from benchmarks.streams.bench import REDIS_REPLICAS, Bench, Result, build
+from benchmarks.streams.bench import REDIS, Bench, Result, build
 from benchmarks.streams.limit import find_limit
 
-SYSTEMS = ["raftd", *REDIS_REPLICAS, "nats"]
-TITLES = {"redis": "Redis {}", "redis-replicated": "Redis {}, WAITAOF", "nats": "NATS {}"}
+SYSTEMS = ["raftd", REDIS]
 COLUMNS = ["system", "replies", "delivered/s", "batches/s", "p50 ms", "p99 ms", "server CPU s/s", "generator CPU s/s"]
 DELIVERIES_PER_REPLY = 2 * 50
 DELAY_ROUNDS = 3
@@ -41,9 +39,8 @@ def main() -> int:
     _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     found = {"raftd": Programs.find().raftd} if "raftd" in options.systems else {}
-    if names := [name for name in REDIS_REPLICAS if name in options.systems]:
-        found |= dict.fromkeys(names, database_peers.redis_server())
-    found |= binaries.find(options.systems, options.binaries)
+    if REDIS in options.systems:
+        found[REDIS] = database_peers.redis_server()
     print(", ".join(f"{name} {version(str(binary), '--version')}" for name, binary in found.items()))
     with TemporaryDirectory() as folder:
         generator = build(Path(folder))
@@ -77,17 +74,17 @@ def ramp(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[str
         print(markdown_row(label, f"{replies:,}", "; ".join(f"{each:,}" for each in limits[name])))
     if options.record:
         yield from record(benches, limits, options)
-    if "raftd" in most and most["raftd"] < (goal := max(options.replies, most.get("nats", 0))):
-        yield f"raftd sustains {most['raftd']} replies; the goal is {goal}"
+    if "raftd" in most and most["raftd"] < options.replies:
+        yield f"raftd sustains {most['raftd']} replies; the goal is {options.replies}"
 
 
 def record(benches: dict[str, Bench], limits: dict[str, list[int]], options: argparse.Namespace) -> Iterator[str]:
     versions = {name: version(str(bench.binary), "--version") for name, bench in benches.items()}
     most = {name: median(rounds) for name, rounds in limits.items()}
-    peers = {title.format(versions[name]): most[name] for name, title in TITLES.items() if most.get(name)}
-    if not peers or not most["raftd"]:
-        yield "nothing was recorded, because raftd or all peers sustained no load"
+    if not all(most.values()):
+        yield "nothing was recorded, because raftd or Redis sustained no load"
         return
+    peers: dict[str, float] = {f"Redis {versions[REDIS]}, WAITAOF": most[REDIS]}
     result = comparisons.Comparison(
         f"Largest load with a p99 of {options.max_p99:g} ms", "replies", most["raftd"], peers
     )
@@ -113,9 +110,11 @@ def delay(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[st
         with bench.started() as system:
             followers = list(system.client_ports)
             leader = followers.pop(system.wait_leader())
-            cases = {"a plain append returns": [], "a reader at the leader has it": [leader]}
-            if followers:
-                cases["a reader at a follower has it"] = followers[:1]
+            cases = {
+                "a plain append returns": [],
+                "a reader at the leader has it": [leader],
+                "a reader at a follower has it": followers[:1],
+            }
             results: dict[str, list[Result]] = {case: [] for case in cases}
             for case, readers in DELAY_ROUNDS * list(cases.items()):
                 seconds = options.seconds / DELAY_ROUNDS
@@ -154,11 +153,10 @@ def parse() -> argparse.Namespace:
     add("--max-p99", type=float, default=250, metavar="MS", help="beyond it a system is saturated (default: 250)")
     add("--seconds", type=float, default=5, metavar="S", help="of each step, and each row of delay (default: 5)")
     add("--soak-seconds", type=float, default=120, metavar="S", help="(default: 120)")
-    add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure peers)")
     records.add_option(parser, "streams")
     options = parser.parse_args()
     if options.record and ("ramp" not in options.parts or not set(options.systems) > {"raftd"}):
-        parser.error("--record needs the part ramp, raftd and a peer")
+        parser.error("--record needs the part ramp, raftd and Redis")
     if min(options.rounds, options.replies, options.max_replies, options.seconds, options.soak_seconds) < 1:
         parser.error("--rounds, --replies, --max-replies, --seconds and --soak-seconds must be at least 1")
     if "soak" in options.parts and "raftd" not in options.systems:

@@ -218,10 +218,8 @@ static void measure(double warm_up_seconds, double seconds) {
 
 static const System *find_system(const char *name) {
     if (strcmp(name, "raftd") == 0) return &raftd_system;
-    if (strcmp(name, "redis") == 0) return &redis_system;
     if (strcmp(name, "redis-replicated") == 0) return &replicated_redis_system;
-    if (strcmp(name, "nats") == 0) return &nats_system;
-    fatal("unknown system %s; use raftd, redis, redis-replicated or nats", name);
+    fatal("unknown system %s; use raftd or redis-replicated", name);
 }
 
 int main(int count, char **arguments) {

@@ -40,21 +40,11 @@ static void send_batch(Reply *reply, Slice batch) {
     buffer_format(output, "$4\r\ndata\r\n$%zu\r\n", batch.size);
     buffer_add(output, batch);
     buffer_add(output, CRLF);
-}
-
-static size_t receive_as_writer(Session *session, Slice input, Tally *) {
-    size_t size = value_size(input);
-    if (size > 0) writer_acknowledged(session->state);
-    return size;
-}
-
-static void send_batch_and_wait(Reply *reply, Slice batch) {
-    send_batch(reply, batch);
-    buffer_add(&reply->writer.connection.session.output, LITERAL("WAITAOF 1 1 0\r\n"));
+    buffer_add(output, LITERAL("WAITAOF 1 1 0\r\n"));
 }
 
 // Without a timeout, WAITAOF responds only after the fsync on the primary and on a replica.
-static size_t receive_as_waiting_writer(Session *session, Slice input, Tally *) {
+static size_t receive_as_writer(Session *session, Slice input, Tally *) {
     size_t size = value_size(input);
     if (size > 0 && input.data[0] == '*') writer_acknowledged(session->state);
     return size;
@@ -79,19 +69,11 @@ static size_t receive_as_reader(Session *session, Slice input, Tally *) {
     return size;
 }
 
-const System redis_system = {
+const System replicated_redis_system = {
     .writer = {.open = open_writer, .receive = receive_as_writer},
     .reader = {.open = open_reader, .receive = receive_as_reader},
     .before_token = "",
     .after_token = "",
     .send = send_batch,
-};
-
-const System replicated_redis_system = {
-    .writer = {.open = open_writer, .receive = receive_as_waiting_writer},
-    .reader = {.open = open_reader, .receive = receive_as_reader},
-    .before_token = "",
-    .after_token = "",
-    .send = send_batch_and_wait,
     .has_primary = true,
 };

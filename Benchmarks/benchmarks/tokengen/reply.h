@@ -52,9 +52,7 @@ typedef struct {
     bool has_primary;
 } System;
 
-extern const System nats_system;
 extern const System raftd_system;
-extern const System redis_system;
 extern const System replicated_redis_system;
 
 void party_ready(Party *party);

@@ -7,7 +7,6 @@ from contextlib import suppress
 
 import pytest
 from testbed.archive import ARCHIVED, RESIDENT, gauge, longest_turn, packs
-from testbed.archive_benchmark import ArchiveBenchmark
 from testbed.bulk_conversations import CHAT, TRANSCRIPT, BulkConversations, Shape
 from testbed.cluster import Cluster
 from testbed.figures import table
@@ -148,7 +147,6 @@ def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanu
     cleanup.callback(shutil.rmtree, tmp_path / "repo", ignore_errors=True)
     cleanup.callback(trial.discard, *cluster.nodes)
     cluster.start(timeout=60)
-    benchmark = ArchiveBenchmark(cluster) if shape is TRANSCRIPT else None
     trial.fill(count)
     trial.verify(cluster.nodes)
     raftctl.connect(*cluster.nodes)
@@ -158,9 +156,6 @@ def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanu
         trial.check_retained_memory(SMALL_RETAINED)
     for node in cluster.nodes:
         trial.record_peak(node)
-    if benchmark:
-        benchmark.measure()
-        trial.note("measured")
     trial.discard(*cluster.nodes)
 
     restored = cluster.nodes[0]
@@ -172,6 +167,4 @@ def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanu
     trial.note("restored")
     trial.verify([restored])
     trial.discard(restored)
-    if benchmark:
-        benchmark.compare(tmp_path / "reference")
     assert max(trial.peaks.values()) < MEMORY, trial.peaks
