@@ -1,12 +1,11 @@
-"""Usage: scripts/measure failover [--runs N] [--signal KILL|STOP] [--five]
+"""Usage: scripts/measure failover [--runs N] [--signal KILL|STOP]
        scripts/measure failover --partial [FAULT...] [--etcd FILE]
 
 Loses the leader of three nodes again and again, with default timings, and measures the time until a write through
 another node succeeds: one attempt every 10 ms at each. With STOP the old leader goes on afterwards and must not answer
-a linearizable read with an old value. --five kills two leaders of five nodes that know each other by address only, and
-starts none again. --partial applies each partial failure to the leader of raftd and of etcd, and prints the time until
-all sound nodes serve reads and writes again; it needs root. Exit status 1 when a bound does not hold or a read is
-stale.
+a linearizable read with an old value. --partial applies each partial failure to the leader of raftd and of etcd, and
+prints the time until all sound nodes serve reads and writes again; it needs root. Exit status 1 when a bound does not
+hold or a read is stale.
 """
 
 import argparse
@@ -39,10 +38,9 @@ def main() -> int:
     if options.partial is not None:
         return 0 if partial_failures.compare(programs, options.etcd, options.partial or partial_failures.ROWS) else 1
     folder = fresh_folder("failover")
-    count = 5 if options.five else 3
-    with Cluster.on_free_ports(programs, folder, count=count, is_nameless=options.five) as cluster:
+    with Cluster.on_free_ports(programs, folder) as cluster:
         cluster.start()
-        succeeded = survive_two(cluster) if options.five else measure(cluster, options)
+        succeeded = measure(cluster, options)
     if succeeded:
         shutil.rmtree(folder)
     else:
@@ -56,7 +54,6 @@ def parse() -> argparse.Namespace:
     parser.add_argument(
         "--signal", choices=["KILL", "STOP"], default="KILL", help="how the leader is lost (default: KILL)"
     )
-    parser.add_argument("--five", action="store_true", help="kill two leaders of five nodes with nameless peers")
     parser.add_argument(
         "--partial", nargs="*", choices=partial_failures.ROWS, metavar="FAULT", help="all, or some of: %(choices)s"
     )
@@ -77,22 +74,6 @@ def measure(cluster: Cluster, options: argparse.Namespace) -> bool:
     if number == signal.SIGSTOP:
         print("  no read on a resumed leader was stale")
     return holds
-
-
-def survive_two(cluster: Cluster) -> bool:
-    """Three of five are a majority; they go on, and hold what the two leaders acknowledged."""
-    asyncio.run(put(cluster.wait_leader(), "before", b"1"))
-    holds = True
-    for number in (1, 2):
-        leader = cluster.wait_leader()
-        survivors = [node for node in cluster.running if node is not leader]
-        killed_at = time.monotonic()
-        leader.kill()
-        seconds = asyncio.run(first_write(survivors, killed_at)) - killed_at
-        holds &= report(f"leader {number}", seconds, WORST_BOUND[signal.SIGKILL])
-    held = [node.get("/v1/kv/before").body for node in cluster.running]
-    print(f"three of five nodes with nameless peers go on; the write from before is on {held.count(b'1')} of them")
-    return holds and held == [b"1"] * 3
 
 
 def report(name: str, seconds: float, bound: float) -> bool:

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure search [--chats N] [--rounds N] [--substring-only]
+"""Usage: scripts/measure search [--chats N] [--rounds N]
 
 Times `raftctl search` through archived chats of 20 KB, on three nodes, by turns with `raftctl export`. Only the oldest
 chat matches. Exit status 1 if the median search takes longer than the median export, a search for three words takes
@@ -47,7 +47,6 @@ def main() -> int:
     parser: Arguments = Arguments(__doc__)
     parser.add_argument("--chats", type=int, default=1000, metavar="N", help="(default: 1000)")
     parser.add_argument("--rounds", type=int, default=5, metavar="N", help="(default: 5)")
-    parser.add_argument("--substring-only", action="store_true", help="for binaries before release 0.8")
     options = parser.parse_args()
     if min(options.chats, options.rounds) < 1:
         parser.error("--chats and --rounds must be at least 1")
@@ -55,9 +54,7 @@ def main() -> int:
     folder: Path = fresh_folder("search")
     chats = BulkConversations("chat", CHAT)
     marker: str = chats.marker(chats.name(0)).upper()
-    queries: dict[str, list[str]] = {"substring": [marker]}
-    if not options.substring_only:
-        queries["words"] = [f"000000 chat-000000 {marker}", "--match=words"]
+    queries = {"substring": [marker], "words": [f"000000 chat-000000 {marker}", "--match=words"]}
     searches: dict[str, list[float]] = {mode: [] for mode in queries}
     cpu_seconds: dict[str, list[float]] = {mode: [] for mode in queries}
     exports: list[float] = []

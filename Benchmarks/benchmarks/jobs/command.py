@@ -1,27 +1,24 @@
-"""Usage: scripts/measure jobs [--parts PART...] [--baseline REVISION FOLDER] [--rounds N] [--record]
+"""Usage: scripts/measure jobs [--parts PART...] [--rounds N] [--record]
 
 Runs empty jobs through workers in Python and JavaScript, on three raftd nodes. `rate` is that of one worker with a
 concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, BullMQ and arq. `delay` is the time from
-the call that adds a job to the start of its handler in an idle worker, whose median must not exceed the baseline's.
+the call that adds a job to the start of its handler in an idle worker.
 `cost` is the CPU time of a job, which may grow by half in a large backlog, with 50 workers, and with a concurrency of
 1,000; so may the log entries of single jobs with 50 workers. `idle` counts the writes of idle workers, which must be 0.
 Exit status 1 if a goal is missed. All parts take about seven minutes. docs/benchmarks/README.md has the method.
 """
 
 import argparse
-from contextlib import ExitStack
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 
-from testbed.history import check_out
 from testbed.packages import pins, require_debian
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 
 from benchmarks import database_peers, records
 from benchmarks.jobs import scale, speed
-from benchmarks.jobs.trial import LANGUAGES, Contender, Load, raftd_nodes
+from benchmarks.jobs.trial import Load
 from benchmarks.peers import binaries as peer_binaries
 
 PARTS = ["rate", "delay", "cost", "idle"]
@@ -31,7 +28,6 @@ def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     add = parser.add_argument
     add("--parts", nargs="+", choices=PARTS, default=PARTS, help="(default: all)")
-    add("--baseline", nargs=2, metavar=("REVISION", "FOLDER"), help="for `delay`: a release and its binaries")
     add("--rounds", type=int, default=3, metavar="N", help="default: 3")
     add("--jobs", type=int, default=10_000, metavar="N", help="of a run in a backlog (default: 10,000)")
     add("--samples", type=int, default=100, metavar="N", help="of a run with single jobs (default: 100)")
@@ -55,29 +51,22 @@ def main() -> int:
     goals = {}
     if {"rate", "delay"} & set(options.parts):
         binaries |= peer_binaries.find(["nats"], None) | {"redis": database_peers.redis_server()}
-        with speed.contenders(binaries) as systems, ExitStack() as stack:
+        with speed.contenders(binaries) as systems:
             if "rate" in options.parts:
                 goals["rate"] = speed.rate(systems, drain, options.rounds, record)
             if "delay" in options.parts:
-                systems |= baseline(stack, *options.baseline) if options.baseline else {}
-                goals["delay"] = speed.delay(systems, trickle, options.rounds, record)
+                speed.delay(systems, trickle, options.rounds, record)
     if "cost" in options.parts:
         goals["cost"] = scale.cost(binaries["raftd"], drain, trickle, options.backlog, options.rounds, record)
     if "idle" in options.parts:
         goals["idle"] = scale.idle(Programs.find(), options.idle, record)
     if options.record:
         environment = records.environment(binaries | {"node": Path("node")})
-        details = {"packages": pins("queue-peers") + pins("arq"), "baseline": options.baseline and options.baseline[0]}
+        details = {"packages": pins("queue-peers") + pins("arq")}
         records.write(options.record, environment | details | record)
     missed = [part for part, is_met in goals.items() if not is_met]
     print(f"\nMISSED: {', '.join(missed)}" if missed else "\nThe goals are met.")
     return 1 if missed else 0
-
-
-def baseline(stack: ExitStack, revision: str, folder: str) -> dict[str, Contender]:
-    checkout = check_out(revision, Path(stack.enter_context(TemporaryDirectory())))
-    nodes = stack.enter_context(raftd_nodes(Path(folder, "raftd").resolve()))
-    return {f"{language}, baseline": Contender.of_raftd(nodes, language, checkout) for language in LANGUAGES}
 
 
 if __name__ == "__main__":

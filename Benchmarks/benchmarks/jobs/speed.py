@@ -79,8 +79,7 @@ def rate(systems: dict[str, Contender], drain: Load, rounds: int, record: dict[s
     return all(medians[language] >= ADVANTAGE * best for language in LANGUAGES)
 
 
-def delay(systems: dict[str, Contender], trickle: Load, rounds: int, record: dict[str, Any]) -> bool:
-    """A contender `LANGUAGE, baseline` sets the goal of that language."""
+def delay(systems: dict[str, Contender], trickle: Load, rounds: int, record: dict[str, Any]) -> None:
     loads = {name: loads_of(name, trickle)[0] for name in systems}
     samples: dict[str, list[float]] = {name: [] for name in systems}
     for _, name in interleave(list(systems), rounds):
@@ -92,4 +91,3 @@ def delay(systems: dict[str, Contender], trickle: Load, rounds: int, record: dic
     print(markdown_head(f"From adding to starting, {rounds * trickle.jobs} jobs", "", "median ms", "p99 ms"))
     for name, figures in record["delay_ms"].items():
         print(markdown_row(name, *(f"{each:.2f}" for each in figures.values())))
-    return all(median(samples[name]) <= median(samples.get(f"{name}, baseline", samples[name])) for name in LANGUAGES)

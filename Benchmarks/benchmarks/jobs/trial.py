@@ -50,11 +50,11 @@ class Contender:
     nodes: RaftdSystem | None = None
 
     @classmethod
-    def of_raftd(cls, nodes: RaftdSystem, language: str, checkout: Path = REPOSITORY) -> "Contender":
-        """With the checkout's client, which is given the leader first."""
+    def of_raftd(cls, nodes: RaftdSystem, language: str) -> "Contender":
+        """The client is given the leader first."""
         leader = nodes.cluster.wait_leader()
         urls = [node.url for node in sorted(nodes.cluster.nodes, key=lambda node: node is not leader)]
-        return cls(worker_command(language, checkout), urls, nodes)
+        return cls(worker_command(language), urls, nodes)
 
     def measure(self, load: Load) -> dict[str, Any]:
         with self.working(load) as figures:
@@ -89,10 +89,10 @@ class Contender:
         return {"nodes_us": 1e6 * self.nodes.cpu_seconds(), "entries": commit_index(self.nodes.cluster)}
 
 
-def worker_command(language: str, checkout: Path = REPOSITORY) -> list[str | Path]:
+def worker_command(language: str) -> list[str | Path]:
     if language == "Python":
-        return ["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, SCRIPT]
-    return ["node", SCRIPT.with_suffix(".js"), (checkout / "clients/javascript/src/index.js").as_uri()]
+        return ["env", f"PYTHONPATH={REPOSITORY}/clients/python/src", sys.executable, SCRIPT]
+    return ["node", SCRIPT.with_suffix(".js"), (REPOSITORY / "clients/javascript/src/index.js").as_uri()]
 
 
 def commit_index(cluster: Cluster) -> int:

@@ -1,4 +1,4 @@
-"""Usage: scripts/measure network [--parts PART...] [--rtt MS] [--mbit RATE] [--tls] [--nodes 3|5] [--short] [OPTION...]
+"""Usage: scripts/measure network [--parts PART...] [--rtt MS] [--mbit RATE] [--tls] [--nodes 3|5] [OPTION...]
 
 raftd and etcd with their default settings, by turns on the same slow links between network namespaces. Needs root.
 Prints a Markdown table, in which R is the round trip; docs/internals/system-tests.md has the parts. Without --etcd,
@@ -83,7 +83,7 @@ def find_stores(options: argparse.Namespace) -> dict[str, NewStore]:
 def compare(name: str, stores: dict[str, NewStore], folder: Path, options: argparse.Namespace) -> list[str]:
     """Runs one part and prints its table. Returns the goals that raftd missed."""
     part = PARTS[name]
-    link = replace(part.link, loss_percent=options.loss, jitter_ms=options.jitter, queue_ms=options.queue)
+    link = replace(part.link, loss_percent=options.loss, jitter_ms=options.jitter)
     link = replace(link, rtt_ms=options.rtt or link.rtt_ms, mbit=options.mbit or link.mbit)
     systems = [system for system in part.systems if system in stores]
     results: dict[str, dict[str, Figure]] = {system: {} for system in systems}
@@ -93,7 +93,7 @@ def compare(name: str, stores: dict[str, NewStore], folder: Path, options: argpa
             network.set_all(Link(link.rtt_ms))
             try:
                 store.form()
-                figures = part.measure(Trial(store, link, options.short))
+                figures = part.measure(Trial(store, link))
             except NodeFailure as failure:
                 failures[system] = f"{name}, {system}: {failure}"
                 continue
@@ -124,10 +124,8 @@ def parse() -> argparse.Namespace:
     add("--mbit", type=positive, metavar="RATE", help="of each link and direction (default: 10 to 100, by part)")
     add("--loss", type=not_negative, default=0, metavar="PERCENT", help="of packets (default: 0)")
     add("--jitter", type=not_negative, default=0, metavar="MS", help="the most added to a packet's delay (default: 0)")
-    add("--queue", type=positive, metavar="MS", help="of each link (default: the round trip, at least 20)")
     add("--tls", action="store_true", help="between the nodes")
     add("--nodes", type=int, choices=[3, 5], default=3, help="(default: 3)")
-    add("--short", action="store_true", help="fewer samples and a smaller backlog")
     add("--etcd", type=Path, metavar="BINARY", help="(default: that of Debian unstable)")
     add("--without-etcd", action="store_true", help="measure only raftd")
     add("--data", type=Path, default=Path("/dev/shm"), metavar="FOLDER", help="with 2 GB free (default: /dev/shm)")

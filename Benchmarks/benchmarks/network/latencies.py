@@ -33,7 +33,7 @@ def turn(trial: Trial) -> list[Figure]:
     leader, (follower, *_) = trial.slow_down()
 
     def measure(site: Site) -> float:
-        return trial.round_trips(median(asyncio.run(time_turns(site, 5 if trial.is_short else 15))))
+        return trial.round_trips(median(asyncio.run(time_turns(site, 15))))
 
     return [
         Figure("turn at the leader", measure(leader), "R", at_most=5.5),
@@ -46,7 +46,7 @@ def writers(trial: Trial) -> list[Figure]:
     _, (follower, *_) = trial.slow_down()
 
     def measure(name: str, requests: list[tuple[str, bytes]]) -> list[Figure]:
-        times = asyncio.run(_time_writes(follower, requests, 3 if trial.is_short else 10))
+        times = asyncio.run(_time_writes(follower, requests, 10))
         seconds = median(times or [math.inf])
         return [
             Figure(f"{WRITERS} writers at a follower, {name}", trial.round_trips(seconds), "R", at_most=2.2),
@@ -70,7 +70,7 @@ def failover(trial: Trial) -> list[Figure]:
     figures = []
     for name, (lose, restore) in faults.items():
         times = []
-        for _ in range(3 if trial.is_short else 20):
+        for _ in range(20):
             leader, followers = trial.slow_down()
             # Any phase of the heartbeats.
             time.sleep(random.uniform(0, 0.1))

@@ -34,7 +34,7 @@ def overload(trial: Trial) -> list[Figure]:
     with small, large:
         time.sleep(WARM_UP_SECONDS)
         began = time.monotonic()
-        time.sleep(max(8 if trial.is_short else 25, trial.link.wire_seconds(20 * LARGE_BYTES)))
+        time.sleep(max(25, trial.link.wire_seconds(20 * LARGE_BYTES)))
         ended = time.monotonic()
         small.stopping.set()
     count = sum(began <= write.ended < ended for write in large.acknowledged)
@@ -80,7 +80,7 @@ def catch_up(trial: Trial) -> list[Figure]:
     The wire time is that of the backlog and of these writes."""
     store, network, link = trial.store, trial.store.network, trial.link
     leader, (*_, distant) = store.wait_roles()
-    backlog = 8_000_000 if trial.is_short else 20_000_000
+    backlog = 20_000_000
     request = put_request("key", random.randbytes(BACKLOG_VALUE_BYTES))
     store.kill(distant)
     network.set_all(Link())

@@ -19,7 +19,6 @@ class Trial:
 
     store: Store
     link: Link
-    is_short: bool
 
     def slow_down(self) -> tuple[Site, list[Site]]:
         """Applies `link` everywhere. Returns the leader and the followers."""

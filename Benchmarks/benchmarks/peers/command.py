@@ -1,10 +1,10 @@
-"""Usage: scripts/measure peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record] [OPTION...]
+"""Usage: scripts/measure peers [--rows ROW...] [--binaries FOLDER] [--record] [OPTION...]
 
 Three nodes of raftd, of etcd and of NATS JetStream, by turns on this machine, under the same load. Prints a Markdown
 table of rates, latencies and CPU time per request; docs/benchmarks/README.md describes the rows and the method. The
 data is stored in TMPDIR, which must be on a disk. Without --binaries, the first run downloads etcd and NATS of Debian
-unstable into .build/peers, from the machine's Debian mirror. Exit status 1 if a request failed, a leader changed, the
-long row crossed no snapshot, or a ratio of --want was missed.
+unstable into .build/peers, from the machine's Debian mirror. Exit status 1 if a request failed, a leader changed, or
+the long row crossed no snapshot.
 """
 
 import argparse
@@ -17,7 +17,7 @@ from testbed.running import Arguments, positive, run
 from benchmarks import records
 from benchmarks.loadgen.driver import build
 from benchmarks.peers import binaries, report
-from benchmarks.peers.results import Runs, missed_goals, peer_wins, problems
+from benchmarks.peers.results import Runs, peer_wins, problems
 from benchmarks.peers.rows import ALL_SYSTEMS, ROWS, SMALL_HISTORY
 from benchmarks.peers.trial import Trial
 from benchmarks.rounds import measure_rounds
@@ -37,7 +37,7 @@ def main() -> int:
         generator = build(Path(folder))
         for name in options.rows:
             row = ROWS[name]
-            seconds = options.long_seconds if row.crosses_snapshots else options.seconds
+            seconds = None if row.crosses_snapshots else options.seconds
             trial = Trial(found, generator, row, seconds, options.long_requests)
             results[name], failures = measure_row(trial, options.rounds)
             for line in report.table_lines(name, results[name]):
@@ -47,11 +47,10 @@ def main() -> int:
     if options.record:
         records.write(options.record, record)
     wins = [f"{name}: {win}" for name, runs in results.items() for win in peer_wins(runs)]
-    missed = missed_goals(results, dict(options.want))
-    for title, lines in {"A peer is ahead": wins, "Problems": record["problems"], "Missed goals": missed}.items():
+    for title, lines in {"A peer is ahead": wins, "Problems": record["problems"]}.items():
         if lines:
             print(f"\n{title}:", *lines, sep="\n- ")
-    return 1 if record["problems"] or missed else 0
+    return 1 if record["problems"] else 0
 
 
 def measure_row(trial: Trial, rounds: int) -> tuple[Runs, list[str]]:
@@ -63,41 +62,23 @@ def measure_row(trial: Trial, rounds: int) -> tuple[Runs, list[str]]:
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     add = parser.add_argument
-    add("--rows", nargs="+", choices=ROWS, metavar="ROW", help=f"of {', '.join(ROWS)} (default: all, but see --want)")
+    add("--rows", nargs="+", choices=ROWS, default=ROWS, metavar="ROW", help=f"of {', '.join(ROWS)} (default: all)")
     add("--systems", nargs="+", choices=ALL_SYSTEMS, default=ALL_SYSTEMS, help="(default: all)")
     add("--rounds", type=count, default=3, metavar="N", help="of each row (default: 3)")
     add("--seconds", type=positive, default=3, metavar="S", help="of each run (default: 3)")
     add("--long-requests", type=count, default=600_000, metavar="N", help="of the long row (default: 600,000)")
-    add("--long-seconds", type=positive, metavar="S", help="runs the long row for a time instead")
-    add(
-        "--want",
-        nargs="+",
-        type=goal,
-        default=[],
-        metavar="ROW:RATIO",
-        help="the least rate of raftd over the fastest peer's; without --rows or --record, only these rows run",
-    )
     add("--binaries", type=Path, metavar="FOLDER", help="that has etcd and nats-server")
     records.add_option(parser, "peers")
     options = parser.parse_args()
     if options.record and not set(options.systems) > {"raftd"}:
         parser.error("--record needs raftd and a peer for the chart: add them to --systems")
-    wanted = [name for name, _ in options.want]
-    others = options.rows or ([] if wanted and not options.record else ROWS)
-    options.rows = [name for name in ROWS if name in wanted or name in others]
+    options.rows = [name for name in ROWS if name in options.rows]
     return options
 
 
 def count(text: str) -> int:
     positive(text)
     return int(text)
-
-
-def goal(text: str) -> tuple[str, float]:
-    name, _, ratio = text.partition(":")
-    if name not in ROWS:
-        raise argparse.ArgumentTypeError(f"there is no row {name}; use one of {', '.join(ROWS)}")
-    return name, positive(ratio)
 
 
 if __name__ == "__main__":

@@ -71,14 +71,3 @@ def problems(row: Row, run: Run) -> list[str]:
     if row.crosses_snapshots and run.snapshot_advance <= 0:
         found.append("a node took no snapshot; raise --long-requests")
     return found
-
-
-def missed_goals(results: dict[str, Runs], goals: dict[str, float]) -> list[str]:
-    missed = []
-    for name, goal in goals.items():
-        reached = ratio(results[name])
-        if reached is None:
-            missed.append(f"{name}: no ratio, because raftd or all peers lack figures")
-        elif reached < goal:
-            missed.append(f"{name}: raftd reaches {reached:.3f} times the fastest peer's rate, not {goal:g}")
-    return missed

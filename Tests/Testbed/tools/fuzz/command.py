@@ -1,4 +1,4 @@
-"""Usage: scripts/prove fuzz [TARGET... | --all] [--seconds N] [--seed S] [--replay | --minimise | --input FILE |
+"""Usage: scripts/prove fuzz [TARGET... | --all] [--seconds N] [--seed S] [--minimise | --input FILE |
 --seeds | --list]
 
 Shows bytes that nobody thought of to what reads bytes from outside or from a disk, guided by the branches that they
@@ -8,7 +8,6 @@ input that breaks a promise: it is kept, and the command that shows it again is 
 
 --seconds N     for each target; 60 if not given
 --seed S        of the mutations; the same again only if the inputs to begin with are the same
---replay        shows every input of the corpus once
 --minimise      adds to the corpus what earlier runs found, as few inputs as reach the same branches
 --input FILE    shows one input to one target
 --seeds         writes anew the inputs that encoders make
@@ -42,8 +41,6 @@ def main() -> int:
 def act(fuzzer: Fuzzer, target: str, options: argparse.Namespace) -> int:
     if options.input:
         return fuzzer.show(target, [options.input])
-    if options.replay:
-        return fuzzer.replay(target)
     if options.minimise:
         return fuzzer.minimise(target)
     return fuzzer.search(target, options.seconds, options.seed)
@@ -56,7 +53,6 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, default=60)
     parser.add_argument("--seed", type=int, default=0)
     what = parser.add_mutually_exclusive_group()
-    what.add_argument("--replay", action="store_true")
     what.add_argument("--minimise", action="store_true")
     what.add_argument("--input", type=Path)
     what.add_argument("--seeds", action="store_true")

@@ -43,9 +43,6 @@ class Fuzzer:
         print(f"{target}: {Figures.read(log)}", flush=True)
         return self.judge(target, status, log)
 
-    def replay(self, target: str) -> int:
-        return self.show(target, sorted((CORPUS / target).iterdir()))
-
     def show(self, target: str, inputs: list[Path]) -> int:
         log = WORK / f"{target}.log"
         status = self.run(target, ["-runs=1", *inputs], log)

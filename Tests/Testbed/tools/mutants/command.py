@@ -1,4 +1,4 @@
-"""Usage: scripts/prove mutants [--list | --check | --table] [--only NAME… | --rotate N | --draw N] [OPTION]…
+"""Usage: scripts/prove mutants [--list | --check] [--only NAME… | --rotate N] [OPTION]…
 
 Puts the bugs of Tests/Mutants/*.patch into a copy of the last commit, one at a time, and runs what is to catch them.
 Exit status 1 if one survives, or its patch does not apply or build. Goes on where it was.
@@ -9,14 +9,12 @@ import fcntl
 import subprocess
 import time
 from pathlib import Path
-from random import Random, randrange
 
 from testbed.running import Arguments, run
 
 from tools.mutants.mutant import Mutant, chosen, load_all, rotated
 from tools.mutants.repository import PATCHES, REPOSITORY, full_name
 from tools.mutants.state import CAUGHT, State
-from tools.mutants.table import table
 from tools.mutants.trial import Trial, describe
 from tools.mutants.workshop import Workshop, unappliable
 
@@ -27,21 +25,15 @@ def main() -> int:
     if options.only:
         mutants = chosen(mutants, options.only)
     if options.rotate:
-        commit = full_name(options.commit)
+        commit = full_name("HEAD")
         mutants = rotated(mutants, options.rotate, commit)
         print(f"commit {commit[:10]} chooses {', '.join(mutant.name for mutant in mutants)}", flush=True)
-    if options.draw:
-        mutants = Random(options.seed).sample(mutants, min(options.draw, len(mutants)))
-        print(f"--seed {options.seed} draws {', '.join(mutant.name for mutant in mutants)}", flush=True)
     state_path = options.state or options.work / "state.json"
     if options.list:
         return show(mutants)
     if options.check:
         return check(mutants)
-    if options.table:
-        print(table(mutants, State.load(state_path)))
-        return 0
-    return try_out(full_name(options.commit), mutants, options.work, state_path)
+    return try_out(full_name("HEAD"), mutants, options.work, state_path)
 
 
 def show(mutants: list[Mutant]) -> int:
@@ -86,13 +78,9 @@ def parse() -> argparse.Namespace:
     what = parser.add_mutually_exclusive_group()
     what.add_argument("--list", action="store_true", help="show the mutants and what is to catch them")
     what.add_argument("--check", action="store_true", help="only see whether all patches apply to the working tree")
-    what.add_argument("--table", action="store_true", help="print what the state knows as a table")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--only", nargs="+", metavar="NAME", help="these mutants")
     which.add_argument("--rotate", type=int, metavar="N", help="N mutants, others for every commit")
-    which.add_argument("--draw", type=int, metavar="N", help="N mutants at random")
-    parser.add_argument("--seed", type=int, default=randrange(1_000_000), metavar="S", help="for --draw")
-    parser.add_argument("--commit", default="HEAD", metavar="COMMIT", help="what the bugs are put into (default: HEAD)")
     parser.add_argument(
         "--state", type=Path, metavar="FILE", help="where progress is kept (default: state.json in DIR)"
     )

@@ -13,8 +13,6 @@ KEYS = ("bug", "known from", "note", "catch")
 class Mutant:
     path: Path
     bug: str
-    known_from: str
-    note: str
     catchers: list[Catcher]
     """The first one that fails has caught it."""
     digest: str
@@ -37,8 +35,6 @@ class Mutant:
         return cls(
             path,
             fields["bug"][0],
-            " ".join(fields["known from"]),
-            " ".join(fields["note"]),
             [catcher(line, path) for line in fields["catch"]],
             hashlib.sha256(text.encode()).hexdigest()[:16],
         )
