@@ -15,7 +15,11 @@ def case(command, last_line, *packages):
     "command, last_line",
     [
         case("langgraph-memory --memories 100 --dimensions 384 --queries 3 --rounds 1", "KB"),
-        case("steady --keys 1000 --seconds 2 --rounds 1 --systems raftd no-snapshots", "no-snapshots", "gcc"),
+        case(
+            "steady --keys 1000 --seconds 2 --max-seconds 600 --rounds 1 --systems raftd no-snapshots",
+            "no-snapshots",
+            "gcc",
+        ),
     ],
 )
 def test_a_benchmark_runs_to_its_end(command, last_line, tmp_path):

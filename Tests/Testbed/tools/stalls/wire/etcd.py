@@ -79,7 +79,6 @@ Unlock = _type("key")
 Proclaim = _type("leader value")
 Member = _type("ID")
 MoveLeader = _type("targetID")
-Alarm = _type("action memberID alarm")
 Login = _type("name password")
 
 
