@@ -5,7 +5,7 @@ concurrency of 16 in a backlog, which must be twice the best of NATS JetStream, 
 the call that adds a job to the start of its handler in an idle worker. `cost` is the CPU time of a job, which may grow
 by half in a large backlog, with 50 workers, and with a concurrency of 1,000; so may the log entries of single jobs with
 50 workers. `idle` counts the writes of idle workers, which must be 0. Exit status 1 if a goal is missed. All parts take
-about seven minutes. docs/benchmarks/README.md has the method.
+about seven minutes. docs/reference/benchmarks.md has the method.
 """
 
 import argparse

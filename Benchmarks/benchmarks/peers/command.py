@@ -1,7 +1,7 @@
 """Usage: scripts/measure peers [--rows ROW...] [--binaries FOLDER] [--record] [OPTION...]
 
 Three nodes of raftd, of etcd and of NATS JetStream, by turns on this machine, under the same load. Prints a Markdown
-table of rates, latencies and CPU time per request; docs/benchmarks/README.md describes the rows and the method. The
+table of rates, latencies and CPU time per request; docs/reference/benchmarks.md describes the rows and the method. The
 data is stored in TMPDIR, which must be on a disk. Without --binaries, the first run downloads etcd and NATS of Debian
 unstable into .build/peers, from the machine's Debian mirror. Exit status 1 if a request failed, a leader changed, or
 the long row crossed no snapshot.

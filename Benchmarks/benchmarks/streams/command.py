@@ -2,8 +2,8 @@
 
 Streams replies of 50 tokens a second, with two readers each, through raftd and a replicated Redis by turns, and prints
 Markdown tables. `ramp` adds replies until a system saturates. `delay` compares a token that is sent at once with a
-plain append. `soak` runs raftd beside keyed writes and watches. docs/benchmarks/README.md has the method. Exit status 1
-if a token is lost, duplicated or out of order, another client is disturbed, or raftd misses a goal.
+plain append. `soak` runs raftd beside keyed writes and watches. docs/reference/benchmarks.md has the method. Exit
+status 1 if a token is lost, duplicated or out of order, another client is disturbed, or raftd misses a goal.
 """
 
 import argparse
