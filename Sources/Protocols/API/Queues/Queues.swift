@@ -1,7 +1,7 @@
 import Bytes
 import HTTP
 import ReplicaTypes
-public import StateMachine
+import StateMachine
 
 /// `/v1/queues`: jobs that workers run at least once.
 enum Queues {
@@ -137,16 +137,6 @@ enum Queues {
         default: return answer.refusal
         }
     }
-}
-
-/// A claim without outcomes, which may wait for a job before it is written.
-public struct JobWait: Sendable {
-    public let queue: QueueLayout
-    /// With a count of 0, nothing is written.
-    public let claim: JobClaim
-    public let key: IdempotencyKey?
-    /// `nil` if it is written at once.
-    public let milliseconds: UInt64?
 }
 
 extension APIRequest {

@@ -1,6 +1,6 @@
 public import HTTP
 public import ReplicaTypes
-import StateMachine
+public import StateMachine
 
 /// A request to the replica, and the HTTP response to make of its answer.
 public struct APICall: Sendable {
@@ -50,4 +50,14 @@ public struct LeaseWait: Sendable {
     public let milliseconds: UInt64
     /// The change that must come before it is worth while to ask again; `nil` if the answer is what the client waits for.
     public let awaited: @Sendable (Answer) -> Awaited?
+}
+
+/// A claim without outcomes, which may wait for a job before it is written.
+public struct JobWait: Sendable {
+    public let queue: QueueLayout
+    /// With a count of 0, nothing is written.
+    public let claim: JobClaim
+    public let key: IdempotencyKey?
+    /// `nil` if it is written at once.
+    public let milliseconds: UInt64?
 }
