@@ -53,10 +53,6 @@ private struct NodeLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     var metadataProvider: Logger.MetadataProvider?
 
-    init(log: NodeLog) {
-        self.log = log
-    }
-
     var logLevel: Logger.Level {
         get { log.level }
         set { log.level = newValue }

@@ -259,11 +259,6 @@ struct FileWindow {
 
     var end: UInt64 { start + UInt64(bytes.count) }
 
-    init(path: String, limit: UInt64) {
-        self.path = path
-        self.limit = limit
-    }
-
     /// Has it hold `count` bytes from `offset` on, or all up to its limit; fewer only when the file has become shorter.
     mutating func hold(_ count: Int, at offset: UInt64, from image: some DirectoryImage) throws(DiskReadFailure) {
         guard offset < start || min(offset + UInt64(count), limit) > end else { return }

@@ -79,9 +79,7 @@ extension StateMachine {
         var progress = job.progress.ended
         // An outcome applies only to the record that was claimed.
         guard outcome.result != .release, record.revision < outcome.token else {
-            let delay = outcome.delayMilliseconds ?? 0
-            enqueue(
-                job.id, progress, due: delay > 0 ? queueTime : job.progress.time, delayMilliseconds: delay, in: queue)
+            requeue(job, progress, delayMilliseconds: outcome.delayMilliseconds ?? 0, in: queue)
             return outcome.result == .release ? .waiting : .stale
         }
         guard outcome.result != .done else {
@@ -96,8 +94,15 @@ extension StateMachine {
             return .failed
         }
         let delay = outcome.delayMilliseconds ?? backoff(of: job, from: claim.backoffMilliseconds)
-        enqueue(job.id, progress, due: delay > 0 ? queueTime : job.progress.time, delayMilliseconds: delay, in: queue)
+        requeue(job, progress, delayMilliseconds: delay, in: queue)
         return .waiting
+    }
+
+    /// Without a delay, the job keeps its position.
+    private mutating func requeue(
+        _ job: JobEntry, _ progress: JobProgress, delayMilliseconds delay: UInt64 = 0, in queue: QueueLayout
+    ) {
+        enqueue(job.id, progress, due: delay > 0 ? queueTime : job.progress.time, delayMilliseconds: delay, in: queue)
     }
 
     /// A success counts after the lease has expired, unless another attempt has begun or the job was replaced.
@@ -145,7 +150,7 @@ extension StateMachine {
         var progress = job.progress.ended
         progress.deaths = deaths
         progress.isAlone = job.progress.isAlone
-        enqueue(job.id, progress, due: job.progress.time, in: queue)
+        requeue(job, progress, in: queue)
         return .waiting
     }
 

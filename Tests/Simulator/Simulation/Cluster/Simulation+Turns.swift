@@ -113,7 +113,7 @@ extension Simulation {
             node.stopMessage = message
             report("\(node.nodeID) stops: \(message)")
             let isStranger = (node.isLeaving || node.hasLostDisk) && node.replica?.raft.log.lastIndex == 0
-            if !toleratesStops, !isStranger { fail(Violation("\(node.nodeID) stopped: \(message)")) }
+            if !isStranger { fail(Violation("\(node.nodeID) stopped: \(message)")) }
         }
     }
 

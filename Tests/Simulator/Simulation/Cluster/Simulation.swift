@@ -47,8 +47,6 @@ public final class Simulation {
     var stateCheck: ((StateMachine, Int) throws(Violation) -> Void)?
     /// Called after a turn in which a leader has changed the voters, before that is committed.
     var onVotersChanged: (() -> Void)?
-    /// True if a node may stop itself without that being a violation.
-    public var toleratesStops = false
     public internal(set) var reports: [String] = []
 
     /// The answers to operators, by the request's number.
