@@ -4,7 +4,6 @@ public import Links
 import Members
 import PeerProtocol
 public import Raft
-import StateMachine
 
 // Feeds the link monitor with pings and slow transfers, and the engine with its results.
 extension Replica {

@@ -5,7 +5,6 @@ import Members
 import PeerProtocol
 import Raft
 import ReplicaTypes
-import StateMachine
 
 // Messages of other nodes: a request is answered here or by the engine, an answer goes to the part that has asked.
 

@@ -1,5 +1,3 @@
-import Raft
-
 // The erasure of deleted data from the replicated state: docs/internals/session-logs.md#purges.
 
 extension StateMachine {

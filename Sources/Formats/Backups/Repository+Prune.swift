@@ -1,7 +1,6 @@
 import Bytes
 import DataFiles
 import Raft
-import Replay
 
 public struct PruneResult: Sendable {
     public let kept: [BackupID]

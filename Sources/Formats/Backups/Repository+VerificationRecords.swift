@@ -1,4 +1,3 @@
-import Bytes
 public import Raft
 
 // A record is named `CLUSTER_MILLISECONDS`, so that one listing answers when a cluster's backups were last verified.

@@ -1,4 +1,3 @@
-import Bytes
 public import Raft
 public import StateMachine
 

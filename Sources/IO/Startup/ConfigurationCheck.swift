@@ -1,7 +1,5 @@
 import Bytes
-import Raft
 import Reactor
-import Storage
 
 /// `raftd --check-config`: the checks of a start that need neither ports nor the lock of the data directory.
 public enum ConfigurationCheck {

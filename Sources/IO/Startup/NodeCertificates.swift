@@ -2,7 +2,6 @@ import Bytes
 import HTTP
 import Raft
 import Reactor
-import Storage
 public import TLS
 
 /// The TLS of a node, made from the files that its flags name.

@@ -1,6 +1,5 @@
 import API
 import DataFiles
-import HTTP
 import Raft
 import ReplicaTypes
 import StateMachine

@@ -1,6 +1,5 @@
 import API
 import HTTP
-import Raft
 import Reactor
 import ReplicaTypes
 import StateMachine

@@ -12,7 +12,6 @@ import Replica
 import Startup
 import StateMachine
 import Storage
-import Transport
 
 /// The daemon's main program.
 public enum Daemon {

@@ -1,6 +1,5 @@
 import API
 import Logging
-import MCP
 import Raft
 import Reactor
 import Replica

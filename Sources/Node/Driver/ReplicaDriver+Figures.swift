@@ -1,4 +1,3 @@
-import API
 import Bytes
 import Diagnostics
 import Logging

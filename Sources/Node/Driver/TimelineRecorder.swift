@@ -6,7 +6,6 @@ import Raft
 import Reactor
 import Replica
 import ReplicaTypes
-import StateMachine
 
 /// Keeps this node's ``Timeline`` and ``Observations``, and collects those of the other members.
 final class TimelineRecorder {

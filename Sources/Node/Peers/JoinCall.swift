@@ -3,8 +3,6 @@ import Bytes
 import HTTP
 import Links
 import Members
-import Raft
-import Reactor
 import Transport
 
 /// The request `POST /raft/join` to another node.

@@ -2,7 +2,6 @@ import API
 import Logging
 import Reactor
 import Startup
-import TLS
 
 /// Reads the files with certificates again, once a minute and at SIGHUP, and uses them for new connections. Files that do not fit together, as
 /// while they are being replaced, change nothing.

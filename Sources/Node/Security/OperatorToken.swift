@@ -1,6 +1,5 @@
 import Glibc
 import HTTP
-import Raft
 import Storage
 import TLS
 

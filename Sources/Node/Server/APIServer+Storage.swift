@@ -3,7 +3,6 @@ import Diagnostics
 import HTTP
 import Reactor
 import ReplicaTypes
-import StateMachine
 import Transport
 
 // `GET /v1/purge`, `GET /v1/usage` and `GET /v1/log`.

@@ -1,5 +1,4 @@
 import API
-import HTTP
 import StateMachine
 import Transport
 

@@ -9,7 +9,6 @@ import Raft
 import Reactor
 import ReplicaTypes
 import Startup
-import StateMachine
 import TLS
 import Transport
 

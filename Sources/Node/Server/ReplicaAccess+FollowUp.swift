@@ -1,8 +1,5 @@
 import API
-import Diagnostics
-import Raft
 import ReplicaTypes
-import StateMachine
 import Transport
 
 extension ReplicaAccess {

@@ -1,5 +1,4 @@
 import API
-import Raft
 import ReplicaTypes
 import StateMachine
 

@@ -1,7 +1,6 @@
 import Diagnostics
 import HTTP
 import Raft
-import ReplicaTypes
 
 /// `GET /livez` and `GET /readyz`.
 enum Health {

@@ -1,8 +1,7 @@
-public import Diagnostics
 import Bytes
+public import Diagnostics
 public import HTTP
 import Raft
-import ReplicaTypes
 import StateMachine
 
 /// `GET /raft/status`.

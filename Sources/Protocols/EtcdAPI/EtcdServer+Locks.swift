@@ -1,6 +1,5 @@
 import API
 import Etcd
-import ReplicaTypes
 import StateMachine
 
 // The services Lock and Election, with the keys that etcd's clients use themselves: each contender puts NAME/LEASE under its lease, and the

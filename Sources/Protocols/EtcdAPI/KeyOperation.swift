@@ -1,6 +1,5 @@
 import API
 import Etcd
-import Raft
 import ReplicaTypes
 import StateMachine
 

@@ -1,7 +1,5 @@
-import Bytes
 import API
-import ReplicaTypes
-import StateMachine
+import Bytes
 
 /// Turns MCP requests into ``Work``. It has no state.
 public struct RequestHandler: Sendable {

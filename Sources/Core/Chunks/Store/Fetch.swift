@@ -4,7 +4,6 @@ import Diagnostics
 import PeerProtocol
 public import Raft
 import ReplicaTypes
-import StateMachine
 
 /// The search for intact bytes of a chunk, one source after another. Holds, reads, repair and scrubbing all use it.
 final class Fetch {

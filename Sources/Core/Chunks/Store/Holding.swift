@@ -2,7 +2,6 @@ import Bytes
 import DataFiles
 import PeerProtocol
 import Raft
-import StateMachine
 
 /// A request to hold a chunk that has no response yet.
 struct PendingHold {

@@ -1,6 +1,5 @@
 public import DataFiles
 public import Raft
-import StateMachine
 
 /// Work on the bytes of a chunk that takes too long for the event loop.
 public enum ChunkJob: Sendable {

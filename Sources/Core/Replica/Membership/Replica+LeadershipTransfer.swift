@@ -5,7 +5,6 @@ import Links
 import Members
 import PeerProtocol
 import Raft
-import StateMachine
 
 /// The attempts of a leader to have another voter lead in its place (thesis 3.10).
 struct LeadershipTransfer {

@@ -4,7 +4,6 @@ import Diagnostics
 import Links
 import PeerProtocol
 import Raft
-import StateMachine
 
 // Gives `SnapshotSender` and `SnapshotReceiver` their inputs, and executes their outputs.
 extension Replica {

@@ -1,5 +1,4 @@
 import Bytes
-import Raft
 import Replay
 
 /// Backups and log of a cluster that follow from each other. A gap, a rollback or a copy of its disks begins another.

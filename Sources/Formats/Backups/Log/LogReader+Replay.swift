@@ -1,5 +1,4 @@
 import Bytes
-import Raft
 public import Replay
 public import StateMachine
 

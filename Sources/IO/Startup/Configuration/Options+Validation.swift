@@ -5,7 +5,6 @@ import Logging
 import Members
 import PeerProtocol
 import Raft
-import Reactor
 import StateMachine
 
 extension Options {

@@ -1,7 +1,4 @@
 import Glibc
-import HTTP
-import Raft
-import Storage
 
 /// Divides the file descriptors of this process among connections. Enough remain for the log, since a node that cannot open a new segment
 /// stops.

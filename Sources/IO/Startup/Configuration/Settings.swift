@@ -1,7 +1,6 @@
 import Bytes
 import Console
 import HTTP
-import Raft
 import Reactor
 
 /// The value of each flag. The command line takes precedence over the environment, and that over the file.

@@ -1,7 +1,6 @@
 import HTTP
 public import Members
 import PeerProtocol
-import Raft
 import Reactor
 import Storage
 

@@ -1,5 +1,4 @@
 import Glibc
-import Raft
 import Storage
 
 /// The mounted file systems, from `/proc/self/mountinfo` (proc(5)).

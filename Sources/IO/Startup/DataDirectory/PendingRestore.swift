@@ -1,6 +1,5 @@
 import Bytes
 import Glibc
-import HTTP
 import Storage
 
 /// Stops a node from starting empty beside a restore that failed, or that no node has opened yet. It would form a new

@@ -1,6 +1,5 @@
 import HTTP
 import HTTP2
-import Reactor
 
 // The streams that go to the server's handler, and their limits.
 extension HTTP2Session {

@@ -1,4 +1,3 @@
-import Bytes
 import EtcdImport
 import Glibc
 import Storage

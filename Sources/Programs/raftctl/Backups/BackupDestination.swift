@@ -2,7 +2,6 @@ import Backups
 import Bytes
 import Console
 import Glibc
-import Raft
 import StateMachine
 
 /// The cluster, as a backup reads it.

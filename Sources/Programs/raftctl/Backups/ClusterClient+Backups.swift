@@ -4,8 +4,6 @@ import Bytes
 import DataFiles
 import HTTP
 import Raft
-import Reactor
-import StateMachine
 import Transport
 
 /// The downloads of a backup.

@@ -3,7 +3,6 @@ import Backups
 import Bytes
 import Console
 import HTTP
-import Raft
 import StateMachine
 
 /// `raftctl backup`: saves the cluster's data to a file or a repository.

@@ -1,7 +1,6 @@
 import Backups
 import Bytes
 import Raft
-import Replay
 import StateMachine
 
 /// The output of `raftctl verify` for a repository.

@@ -5,7 +5,6 @@ import Console
 import DataFiles
 import Glibc
 import Raft
-import Replay
 import StateMachine
 
 /// `raftctl verify`: reads backups completely and checks every digest.

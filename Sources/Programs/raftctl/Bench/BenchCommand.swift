@@ -2,10 +2,8 @@ import ArgumentParser
 import Bytes
 import Console
 import Glibc
-import HTTP
 import Load
 import Reactor
-import Transport
 
 /// `raftctl bench`: generates load, then checks that no acknowledged write is missing.
 struct BenchCommand: ClusterCommand {

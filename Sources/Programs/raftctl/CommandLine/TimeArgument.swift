@@ -1,6 +1,5 @@
 import ArgumentParser
 import Bytes
-import Console
 import Glibc
 
 /// A point in time on the command line.

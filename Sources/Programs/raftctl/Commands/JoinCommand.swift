@@ -1,6 +1,5 @@
 import ArgumentParser
 import Bytes
-import Console
 import HTTP
 
 /// `raftctl join`: adds a running node to the cluster, or changes a member's address.

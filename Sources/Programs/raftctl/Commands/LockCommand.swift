@@ -1,7 +1,6 @@
 import ArgumentParser
 import Bytes
 import Glibc
-import HTTP
 
 /// `raftctl lock`: runs a command that only one may run at a time.
 struct LockCommand: ClusterCommand {

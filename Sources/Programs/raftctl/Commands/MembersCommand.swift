@@ -1,7 +1,6 @@
 import ArgumentParser
 import Bytes
 import Console
-import HTTP
 
 /// `raftctl members`: shows the cluster configuration of the leader.
 struct MembersCommand: ClusterCommand {

@@ -1,6 +1,4 @@
 import ArgumentParser
-import Bytes
-import HTTP
 
 /// `raftctl replace`: removes a node whose disk was lost, so that it can join again with a new one.
 struct ReplaceCommand: ClusterCommand {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Bytes
-import Console
 import HTTP
 
 /// `raftctl search`: finds a text in conversations.

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Bytes
-import Console
 import HTTP
 
 /// `raftctl sessions`: the session logs of agents.

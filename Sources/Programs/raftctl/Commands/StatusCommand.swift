@@ -1,7 +1,6 @@
 import ArgumentParser
 import Bytes
 import Console
-import HTTP
 
 /// `raftctl status`: says whether the cluster is well, what to do if it is not, and shows each member.
 struct StatusCommand: ClusterCommand {

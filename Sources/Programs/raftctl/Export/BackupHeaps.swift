@@ -1,4 +1,3 @@
-import Backups
 import DataFiles
 import StateMachine
 

@@ -1,4 +1,3 @@
-import Console
 import Glibc
 import Reactor
 

@@ -1,5 +1,4 @@
 import Bytes
-import HTTP
 
 /// Formats entries of the API: `{"key","value" or "value_base64","revision"}`.
 enum EntryText {

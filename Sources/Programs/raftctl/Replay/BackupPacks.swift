@@ -1,8 +1,6 @@
-import Backups
 import Console
 import DataFiles
 import StateMachine
-import Storage
 
 /// The packs from which an export reads archived entries. Each block has its own checksum.
 struct BackupPacks {

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Backups
 import Replay
 
 /// The options that `changes` and `undo` share.

@@ -1,5 +1,4 @@
 import Backups
-import Bytes
 import Console
 import DataFiles
 import Replay

@@ -5,7 +5,6 @@ import Console
 import Export
 import Raft
 import Replay
-import StateMachine
 
 /// `raftctl undo`: brings back what some writes have destroyed, while the cluster serves.
 struct UndoCommand: ClusterCommand {

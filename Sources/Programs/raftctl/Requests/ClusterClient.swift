@@ -1,7 +1,6 @@
 import Console
 import HTTP
 import Reactor
-import Transport
 
 /// Sends requests to a cluster. If a node does not answer, the next one is tried, as long as a repetition is harmless.
 final class ClusterClient {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import Bytes
 import Console
-import HTTP
 import TLS
 
 /// A command that sends requests to a cluster.

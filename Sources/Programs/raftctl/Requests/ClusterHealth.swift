@@ -1,6 +1,5 @@
 import Bytes
 import HTTP
-import Transport
 
 /// The state of the whole cluster as a node tells it: `GET /v1/cluster`.
 struct ClusterHealth {

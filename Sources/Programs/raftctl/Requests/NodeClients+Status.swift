@@ -1,5 +1,4 @@
 import HTTP
-import Transport
 
 /// A member of the cluster, and its status or the reason why there is none.
 struct FoundMember {

@@ -1,6 +1,5 @@
 import Bytes
 import HTTP
-import Raft
 import Reactor
 import Transport
 

@@ -1,4 +1,3 @@
-import Raft
 import StateMachine
 import Storage
 

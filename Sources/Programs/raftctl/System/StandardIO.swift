@@ -3,7 +3,6 @@ import Console
 import Glibc
 import HTTP
 import PeerProtocol
-import Raft
 import Startup
 import Synchronization
 

@@ -1,6 +1,5 @@
 import Bytes
 import ReplicaTypes
-import StateMachine
 
 /// The registry of all requests that outlast their turn of the event loop.
 ///

@@ -1,7 +1,6 @@
 public import Bytes
 import DataFiles
 import HTTP
-import Raft
 public import StateMachine
 
 extension [UInt8] {

@@ -1,6 +1,4 @@
 import API
-import Bytes
-import Etcd
 import StateMachine
 
 // Progress: the revision up to which a watch, or a whole stream, has received all its events.

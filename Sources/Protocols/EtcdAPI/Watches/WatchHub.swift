@@ -1,7 +1,6 @@
 import API
 import Bytes
 import Etcd
-import ReplicaTypes
 import StateMachine
 
 /// All watches of etcd's API at a node, without I/O. Each change is looked at once, and makes the watches due that it

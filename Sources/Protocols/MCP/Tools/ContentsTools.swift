@@ -2,7 +2,6 @@ import API
 import Bytes
 import DataFiles
 import HTTP
-import Raft
 import ReplicaTypes
 import StateMachine
 

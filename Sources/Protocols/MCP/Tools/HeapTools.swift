@@ -1,4 +1,3 @@
-import Bytes
 import API
 import ReplicaTypes
 import StateMachine

@@ -1,5 +1,4 @@
 import API
-import Bytes
 import ReplicaTypes
 import StateMachine
 

@@ -1,5 +1,4 @@
 import Bytes
-import Raft
 import StateMachine
 
 /// Gives bytes the checksums that fit. A checksum keeps chance out, not intent, and it would keep a fuzzer from all that is behind it.

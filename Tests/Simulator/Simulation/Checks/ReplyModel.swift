@@ -1,5 +1,4 @@
 import Raft
-import StateMachine
 
 /// Every epoch of the streamed replies, by which their readers are judged. Replies are never trimmed.
 struct ReplyModel {

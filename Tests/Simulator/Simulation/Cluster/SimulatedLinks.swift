@@ -2,7 +2,6 @@ import Bytes
 public import Links
 import PeerProtocol
 public import Raft
-import Replica
 
 /// The quality of a link, in each direction.
 public struct LinkSettings: Sendable {

@@ -1,6 +1,5 @@
 import Raft
 import Replica
-import StateMachine
 
 // A status that promises to tolerate N losses is checked against the simulated machines: after the loss of any N
 // members, a majority must be left, and with it every acknowledged entry and chunk.

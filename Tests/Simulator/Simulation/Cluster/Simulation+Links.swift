@@ -1,5 +1,4 @@
 import Links
-import Raft
 import Replica
 
 extension Simulation {

@@ -1,9 +1,7 @@
-import Bytes
 import Links
 import PeerProtocol
 import Raft
 import Replica
-import StateMachine
 
 // Requests and answers between nodes: each request has one end, an answer or a failure.
 

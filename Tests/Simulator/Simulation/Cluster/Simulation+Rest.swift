@@ -1,5 +1,4 @@
 import Chunks
-import Raft
 import Replica
 
 extension Simulation {

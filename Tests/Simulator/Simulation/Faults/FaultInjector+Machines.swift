@@ -1,5 +1,4 @@
 import Bytes
-import Raft
 import Replica
 
 extension FaultInjector {

@@ -1,6 +1,5 @@
 import Bytes
 import Links
-import Raft
 
 /// Decides what a fault is like.
 struct RandomFaults {

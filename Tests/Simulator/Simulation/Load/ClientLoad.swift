@@ -4,7 +4,6 @@ import Links
 import Raft
 import Replica
 import ReplicaTypes
-import StateMachine
 
 /// Clients that each make one request at a time, at any node, and the history of their requests and answers.
 public final class ClientLoad {

@@ -1,5 +1,4 @@
 import Bytes
-import Raft
 
 extension SeededRandom {
     /// True `percent` times in a hundred.

@@ -1,6 +1,5 @@
 import Backups
 import Glibc
-import Storage
 
 /// An object that is written to a staging folder first.
 final class StagedObject: PendingObject {
