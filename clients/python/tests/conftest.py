@@ -1,14 +1,18 @@
-"""The nodes that the tests of one file share."""
+"""Nodes and clients for the tests, and the event loop of the asynchronous ones."""
 
+import asyncio
 import os
-from collections.abc import Iterator
-from inspect import unwrap
+from collections.abc import Callable, Iterator
+from contextlib import AsyncExitStack, ExitStack
+from inspect import iscoroutinefunction, signature, unwrap
 from math import inf
 from pathlib import Path
+from typing import Any
 
 import pytest
 from raftd import AsyncClient, AsyncSession, Client, Session
 from raftd._core.failover import LONGEST_TIMEOUT
+from replies import LONG
 from secured import Closed
 from testbed.cluster import Cluster
 from testbed.node import Node
@@ -18,6 +22,26 @@ from testbed.programs import Programs
 PATIENCE = ["--election-timeout-min=1000", "--election-timeout-max=1500"]
 """With the default timeouts, a busy machine may keep no leader for long enough to complete a call."""
 LONG_TTL = 600.0
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Runs an asynchronous test in a new event loop, which also closes each AsyncClient among its fixtures."""
+    test = pyfuncitem.obj
+    if not iscoroutinefunction(test):
+        return None
+    fixtures: dict[str, Any] = pyfuncitem.funcargs
+
+    async def main() -> None:
+        async with AsyncExitStack() as stack:
+            for each in fixtures.values():
+                if isinstance(each, AsyncClient):
+                    await stack.enter_async_context(each)
+            async with asyncio.timeout(fixtures.get("time_limit")):
+                await test(**{name: fixtures[name] for name in signature(test).parameters})
+
+    asyncio.run(main())
+    return True
 
 
 @pytest.fixture(autouse=True)
@@ -44,11 +68,39 @@ def cluster(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Ite
 
 
 @pytest.fixture(scope="module")
-def node(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    """A cluster of one node, which the tests of one file share and never stop."""
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), PATIENCE, count=1) as cluster:
+def shared_node(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Node]]:
+    """Starts a cluster of one node with the given flags. It runs until the tests of the file have ended."""
+
+    def start(*flags: str) -> Node:
+        folder = tmp_path_factory.mktemp("node")
+        cluster = stack.enter_context(Cluster.on_free_ports(programs, folder, list(flags), count=1))
         cluster.start()
-        yield cluster.nodes[0]
+        return cluster.nodes[0]
+
+    with ExitStack() as stack:
+        yield start
+
+
+@pytest.fixture(scope="module")
+def node(shared_node: Callable[..., Node]) -> Node:
+    """A cluster of one node, which the tests of one file share and never stop."""
+    return shared_node(*PATIENCE)
+
+
+@pytest.fixture
+def time_limit() -> float:
+    """Seconds, for an asynchronous test that depends on this fixture."""
+    return 2 * LONG
+
+
+@pytest.fixture
+def client(request: pytest.FixtureRequest, node: Node, time_limit: float) -> Iterator[Client | AsyncClient]:
+    """A client of `node`. An asynchronous test gets an AsyncClient."""
+    if iscoroutinefunction(request.function):
+        yield AsyncClient(node.url, timeout=50)
+    else:
+        with Client(node.url, timeout=50) as client:
+            yield client
 
 
 @pytest.fixture(scope="module")

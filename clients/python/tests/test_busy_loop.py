@@ -37,42 +37,33 @@ async def blocked(seconds: float) -> AsyncIterator[None]:
 
 @pytest.mark.extended
 @pytest.mark.parametrize("pause", [TTL / 12, TTL * 0.7])
-def test_a_reply_survives_pauses(node: Node, pause: float) -> None:
+async def test_a_reply_survives_pauses(node: Node, pause: float) -> None:
     count = round(2.8 * TTL / pause)
 
-    async def story() -> None:
-        async with AsyncClient(node.url, timeout=3) as client:
-            log = client.session(uuid4().hex)
-            async with log.writer(lease_ttl=TTL) as reply:
-                for number in range(count):
-                    time.sleep(pause)
-                    await reply.write(number)
-            assert [entry.data async for entry in log.follow()] == list(range(count))
-
-    asyncio.run(story())
+    async with AsyncClient(node.url, timeout=3) as client:
+        log = client.session(uuid4().hex)
+        async with log.writer(lease_ttl=TTL) as reply:
+            for number in range(count):
+                time.sleep(pause)
+                await reply.write(number)
+        assert [entry.data async for entry in log.follow()] == list(range(count))
 
 
 @pytest.mark.extended
-def test_a_lease_survives_an_iteration_that_is_longer_than_its_ttl(node: Node) -> None:
+async def test_a_lease_survives_an_iteration_that_is_longer_than_its_ttl(node: Node) -> None:
     async def block() -> None:
         time.sleep(TTL / 8)
 
-    async def story() -> None:
-        async with AsyncClient(node.url) as client, client.lease(uuid4().hex, ttl=TTL) as lease:
-            await asyncio.gather(*(block() for _ in range(12)))
-            assert await client.put("busy", "", lease=lease)
-
-    asyncio.run(story())
+    async with AsyncClient(node.url) as client, client.lease(uuid4().hex, ttl=TTL) as lease:
+        await asyncio.gather(*(block() for _ in range(12)))
+        assert await client.put("busy", "", lease=lease)
 
 
 @pytest.mark.extended
-def test_a_busy_loop_connects_and_acquires(node: Node) -> None:
-    async def story() -> None:
-        client = AsyncClient(node.url.replace("127.0.0.1", "localhost"), timeout=2)
-        async with client, blocked(TTL / 3), client.lease(uuid4().hex, ttl=TTL) as lease:
-            assert await client.put("busy", "", lease=lease)
-
-    asyncio.run(story())
+async def test_a_busy_loop_connects_and_acquires(node: Node) -> None:
+    client = AsyncClient(node.url.replace("127.0.0.1", "localhost"), timeout=2)
+    async with client, blocked(TTL / 3), client.lease(uuid4().hex, ttl=TTL) as lease:
+        assert await client.put("busy", "", lease=lease)
 
 
 @pytest.mark.extended

@@ -78,7 +78,9 @@ def test_repeated_cancellation_does_not_interrupt_the_release(node: Node) -> Non
 
 
 @pytest.mark.parametrize("ending", [asyncio.CancelledError, BrokenPipeError])
-def test_it_is_released_when_the_task_of_a_suspended_generator_ends(node: Node, ending: type[BaseException]) -> None:
+async def test_it_is_released_when_the_task_of_a_suspended_generator_ends(
+    client: AsyncClient, ending: type[BaseException]
+) -> None:
     async def stream(client: AsyncClient) -> AsyncGenerator[Lease]:
         async with client.lease("abandoned", ttl=TTL) as lease:
             yield lease
@@ -87,18 +89,14 @@ def test_it_is_released_when_the_task_of_a_suspended_generator_ends(node: Node, 
         leases.append(await anext(body))
         raise ending
 
-    async def main() -> None:
-        async with AsyncClient(node.url, timeout=50) as client:
-            body, leases = stream(client), list[Lease]()
-            with suppress(ending):
-                await asyncio.create_task(respond(body, leases))
-            async with client.lease("abandoned", wait=50) as successor:
-                with pytest.raises(LeaseLost):
-                    leases[0].check()
-                await body.aclose()
-                await client.put("abandoned", "", lease=successor)
-
-    asyncio.run(main())
+    body, leases = stream(client), list[Lease]()
+    with suppress(ending):
+        await asyncio.create_task(respond(body, leases))
+    async with client.lease("abandoned", wait=50) as successor:
+        with pytest.raises(LeaseLost):
+            leases[0].check()
+        await body.aclose()
+        await client.put("abandoned", "", lease=successor)
 
 
 def test_it_can_be_entered_in_one_task_and_left_in_another(node: Node) -> None:

@@ -1,7 +1,5 @@
 """One feed of keys, session logs and tags, on three nodes."""
 
-import asyncio
-
 from raftd import (
     AsyncClient,
     Client,
@@ -59,13 +57,10 @@ def test_everything_if_nothing_is_named(urls: list[str]) -> None:
         assert [type(next(feed)) for _ in range(3)] == [KeyChange, SessionAppend, HeapTags]
 
 
-def test_only_what_is_asked_for(urls: list[str]) -> None:
-    async def story() -> None:
-        async with AsyncClient(*urls) as client, client.feed(heaps="only/") as feed:
-            await client.put("only/a", "")
-            await client.session("only/a").append("x = 1", "only/heap", tags={"kind": "best"})
-            event = await anext(feed)
-            assert isinstance(event, HeapTags)
-            assert (event.heap, event.tags) == ("only/heap", {"kind": "best"})
-
-    asyncio.run(story())
+async def test_only_what_is_asked_for(urls: list[str]) -> None:
+    async with AsyncClient(*urls) as client, client.feed(heaps="only/") as feed:
+        await client.put("only/a", "")
+        await client.session("only/a").append("x = 1", "only/heap", tags={"kind": "best"})
+        event = await anext(feed)
+        assert isinstance(event, HeapTags)
+        assert (event.heap, event.tags) == ("only/heap", {"kind": "best"})

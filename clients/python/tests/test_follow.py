@@ -115,22 +115,19 @@ def test_a_response_may_end_at_any_byte(node: Node, log: Session, random: Random
     assert not cuts
 
 
-def test_followers_delay_no_call_and_survive_cancellation(node: Node, log: Session) -> None:
-    async def main() -> None:
-        async with AsyncClient(node.url) as client:
-            session = client.session(log.name)
-            followers = [session.follow(wait=LONG) for _ in range(int(LIMITS[Lane.CALL]) + 1)]
-            first = asyncio.gather(*map(anext, followers))
-            async with session.writer(lease_ttl=LONG) as reply:
-                await reply.write("a")
-                assert {entry.data for entry in await first} == {"a"}
-                with pytest.raises(TimeoutError):
-                    await asyncio.wait_for(anext(followers[0]), 0.01)
-                await reply.write("b")
-            for follower in followers:
-                assert [entry.data async for entry in follower] == ["b"]
-
-    asyncio.run(main())
+async def test_followers_delay_no_call_and_survive_cancellation(node: Node, log: Session) -> None:
+    async with AsyncClient(node.url) as client:
+        session = client.session(log.name)
+        followers = [session.follow(wait=LONG) for _ in range(int(LIMITS[Lane.CALL]) + 1)]
+        first = asyncio.gather(*map(anext, followers))
+        async with session.writer(lease_ttl=LONG) as reply:
+            await reply.write("a")
+            assert {entry.data for entry in await first} == {"a"}
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(anext(followers[0]), 0.01)
+            await reply.write("b")
+        for follower in followers:
+            assert [entry.data async for entry in follower] == ["b"]
 
 
 def test_a_watch_of_one_log_continues_a_read(client: Client, log: Session) -> None:
@@ -189,7 +186,7 @@ def test_a_silent_node_is_left(cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.extended
-def test_a_reply_survives_the_loss_of_each_node(cluster: Cluster, urls: list[str], random: Random) -> None:
+async def test_a_reply_survives_the_loss_of_each_node(cluster: Cluster, urls: list[str], random: Random) -> None:
     def kill_each() -> None:
         for node in random.sample(cluster.nodes, 3):
             node.kill()
@@ -198,18 +195,15 @@ def test_a_reply_survives_the_loss_of_each_node(cluster: Cluster, urls: list[str
     async def read(log: raftd.AsyncSession) -> list[int]:
         return [entry.data async for entry in log.follow()]
 
-    async def main() -> None:
-        async with AsyncClient(*urls, timeout=50) as client:
-            log = client.session("failover")
-            count = 0
-            async with log.writer(interval=0, lease_ttl=LONG) as reply:
-                reading = asyncio.create_task(read(log))
-                killing = asyncio.create_task(asyncio.to_thread(kill_each))
-                while not killing.done():
-                    await reply.write(count)
-                    count += 1
-                    await asyncio.sleep(0.005)
-            await killing
-            assert await reading == list(range(count))
-
-    asyncio.run(main())
+    async with AsyncClient(*urls, timeout=50) as client:
+        log = client.session("failover")
+        count = 0
+        async with log.writer(interval=0, lease_ttl=LONG) as reply:
+            reading = asyncio.create_task(read(log))
+            killing = asyncio.create_task(asyncio.to_thread(kill_each))
+            while not killing.done():
+                await reply.write(count)
+                count += 1
+                await asyncio.sleep(0.005)
+        await killing
+        assert await reading == list(range(count))

@@ -63,23 +63,20 @@ def test_an_interrupt_before_the_renewals_start_releases_it(urls: list[str], mon
         assert client.holder("unrenewed") is None
 
 
-def test_who_waits_for_another_is_free_at_once(urls: list[str]) -> None:
+async def test_who_waits_for_another_is_free_at_once(urls: list[str]) -> None:
     async def wait(client: AsyncClient) -> None:
         async with client.lease("busy", wait=60.0):
             pytest.fail("both have it")
 
-    async def give_up() -> None:
-        async with AsyncClient(*urls) as client, client.lease("busy", owner="first") as held:
-            task = asyncio.create_task(wait(client))
-            await asyncio.sleep(0.1)
-            task.cancel()
-            with pytest.raises(asyncio.CancelledError):
-                await task
-            holder = await client.holder("busy")
-            assert holder is not None
-            assert holder.token == held.token
-
-    asyncio.run(give_up())
+    async with AsyncClient(*urls) as client, client.lease("busy", owner="first") as held:
+        task = asyncio.create_task(wait(client))
+        await asyncio.sleep(0.1)
+        task.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await task
+        holder = await client.holder("busy")
+        assert holder is not None
+        assert holder.token == held.token
 
 
 @pytest.mark.extended

@@ -135,16 +135,13 @@ def test_a_lost_lease_cancels_the_task(cluster: Cluster, urls: list[str]) -> Non
 
 
 @pytest.mark.parametrize("error", [TimeoutError, asyncio.CancelledError, KeyError])
-def test_what_the_task_raises_is_left_alone(urls: list[str], error: type[BaseException]) -> None:
-    async def fail() -> None:
-        async with AsyncClient(*urls) as client:
-            with pytest.raises(error, match="mine"):
-                async with client.lease("failed"):
-                    assert await client.holder("failed") is not None
-                    raise error("mine")
-            assert [holder async for holder in client.holders("failed")] == []
-
-    asyncio.run(fail())
+async def test_what_the_task_raises_is_left_alone(urls: list[str], error: type[BaseException]) -> None:
+    async with AsyncClient(*urls) as client:
+        with pytest.raises(error, match="mine"):
+            async with client.lease("failed"):
+                assert await client.holder("failed") is not None
+                raise error("mine")
+        assert [holder async for holder in client.holders("failed")] == []
 
 
 def test_it_is_waited_for(urls: list[str]) -> None:

@@ -3,7 +3,7 @@
 import asyncio
 import json
 from collections import namedtuple
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from itertools import islice
@@ -30,12 +30,6 @@ from servers import Request, Response, forward, serving
 from testbed.node import Node
 from testbed.proxy import HTTPProxy
 from transcripts import hard_values
-
-
-@pytest.fixture
-def client(node: Node) -> Iterator[Client]:
-    with Client(node.url, timeout=50) as client:
-        yield client
 
 
 @pytest.fixture

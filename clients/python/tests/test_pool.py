@@ -98,68 +98,59 @@ def test_threads_queue_and_a_forked_process_has_its_own_places(gate: Gate, conne
     assert len(connections) == CALLS
 
 
-def test_a_full_queue_delays_no_renewal_and_no_release(gate: Gate, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_full_queue_delays_no_renewal_and_no_release(gate: Gate, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Lease, "_pause", 0.05)
 
-    async def story() -> None:
-        async with AsyncClient(gate.url, timeout=50) as client:
-            async with client.lease("pool/renewed", ttl=600):
-                puts = asyncio.gather(*(client.put("pool/held", "v") for _ in range(2 * CALLS)))
-                await until(lambda: gate.count("held") == CALLS)
-                renewals = gate.count("/renew")
-                await until(lambda: gate.count("/renew") > renewals)
-            assert gate.count("held") == CALLS
-            gate.opened.set()
-            await puts
-
-    asyncio.run(story())
+    async with AsyncClient(gate.url, timeout=50) as client:
+        async with client.lease("pool/renewed", ttl=600):
+            puts = asyncio.gather(*(client.put("pool/held", "v") for _ in range(2 * CALLS)))
+            await until(lambda: gate.count("held") == CALLS)
+            renewals = gate.count("/renew")
+            await until(lambda: gate.count("/renew") > renewals)
+        assert gate.count("held") == CALLS
+        gate.opened.set()
+        await puts
 
 
-def test_watches_waits_and_transfers_leave_room_for_calls(node: Node, gate: Gate) -> None:
-    async def story() -> None:
-        async with AsyncClient(node.url) as client, AsyncExitStack() as watches, asyncio.timeout(30):
-            for _ in range(CALLS + 1):
-                await watches.enter_async_context(client.watch("pool/watched"))
-            await client.put("pool/watched", "")
+async def test_watches_waits_and_transfers_leave_room_for_calls(node: Node, gate: Gate) -> None:
+    async with AsyncClient(node.url) as client, AsyncExitStack() as watches, asyncio.timeout(30):
+        for _ in range(CALLS + 1):
+            await watches.enter_async_context(client.watch("pool/watched"))
+        await client.put("pool/watched", "")
 
-        def respond(request: Request) -> Response:
-            is_wait = "wait=" in request.path and not request.path.endswith("wait=0.0")
-            if is_wait:
-                waits.append(request)
-                gate.opened.wait(60)
-            return gate(request)
+    def respond(request: Request) -> Response:
+        is_wait = "wait=" in request.path and not request.path.endswith("wait=0.0")
+        if is_wait:
+            waits.append(request)
+            gate.opened.wait(60)
+        return gate(request)
 
-        waits: list[Request] = []
-        with serving(respond) as url:
-            async with AsyncClient(url, timeout=50) as client, asyncio.timeout(30):
-                heap = client.heaps["pool/held"]
-                slow = [asyncio.create_task(heap.write(bytes(70_000))) for _ in range(CALLS)]
-                reads = [asyncio.create_task(heap.read()) for _ in range(CALLS)]
-                holders = [asyncio.create_task(client.holder("pool/awaited", wait=60)) for _ in range(CALLS + 1)]
-                transfers = LIMITS[Lane.UPLOAD] + LIMITS[Lane.DOWNLOAD]
-                await until(lambda: len(waits) > CALLS and gate.count("held") >= transfers)
-                await client.put("pool/quick", "")
-                await client.heaps["pool/small"].write(b"small")
-                assert gate.count("held") == transfers
-                for task in [*slow, *reads, *holders]:
-                    task.cancel()
-                await asyncio.wait([*slow, *reads, *holders])
-
-    asyncio.run(story())
+    waits: list[Request] = []
+    with serving(respond) as url:
+        async with AsyncClient(url, timeout=50) as client, asyncio.timeout(30):
+            heap = client.heaps["pool/held"]
+            slow = [asyncio.create_task(heap.write(bytes(70_000))) for _ in range(CALLS)]
+            reads = [asyncio.create_task(heap.read()) for _ in range(CALLS)]
+            holders = [asyncio.create_task(client.holder("pool/awaited", wait=60)) for _ in range(CALLS + 1)]
+            transfers = LIMITS[Lane.UPLOAD] + LIMITS[Lane.DOWNLOAD]
+            await until(lambda: len(waits) > CALLS and gate.count("held") >= transfers)
+            await client.put("pool/quick", "")
+            await client.heaps["pool/small"].write(b"small")
+            assert gate.count("held") == transfers
+            for task in [*slow, *reads, *holders]:
+                task.cancel()
+            await asyncio.wait([*slow, *reads, *holders])
 
 
-def test_cancelled_calls_give_their_places_back(gate: Gate) -> None:
-    async def story() -> None:
-        async with AsyncClient(gate.url, timeout=50) as client:
-            for expected in (CALLS, 2 * CALLS):
-                puts = [asyncio.create_task(client.put("pool/held", "v")) for _ in range(3 * CALLS)]
-                await until(lambda: gate.count("held") >= expected)  # noqa: B023
-                for put in puts:
-                    put.cancel()
-                await asyncio.wait(puts)
-                assert gate.count("held") == expected
-
-    asyncio.run(story())
+async def test_cancelled_calls_give_their_places_back(gate: Gate) -> None:
+    async with AsyncClient(gate.url, timeout=50) as client:
+        for expected in (CALLS, 2 * CALLS):
+            puts = [asyncio.create_task(client.put("pool/held", "v")) for _ in range(3 * CALLS)]
+            await until(lambda: gate.count("held") >= expected)  # noqa: B023
+            for put in puts:
+                put.cancel()
+            await asyncio.wait(puts)
+            assert gate.count("held") == expected
 
 
 def test_close_fails_the_queued_calls(gate: Gate) -> None:

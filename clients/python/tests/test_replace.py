@@ -127,17 +127,14 @@ def test_it_starts_again_if_the_stage_is_lost_or_the_log_ends_elsewhere(node: No
         assert data(log) == OLD[:kept] + MANY
 
 
-def test_a_cancellation_discards_the_stage(node: Node, log: Session) -> None:
-    async def main() -> None:
-        scope = anyio.CancelScope()
-        loop = asyncio.get_running_loop()
-        with interfering(node, lambda _: loop.call_soon_threadsafe(scope.cancel)) as (url, discards):
-            async with AsyncClient(url, timeout=50) as client:
-                with scope:
-                    await client.session(log.name).replace(MANY)
-        assert (data(log), discards) == (OLD, [True])
-
-    asyncio.run(main())
+async def test_a_cancellation_discards_the_stage(node: Node, log: Session) -> None:
+    scope = anyio.CancelScope()
+    loop = asyncio.get_running_loop()
+    with interfering(node, lambda _: loop.call_soon_threadsafe(scope.cancel)) as (url, discards):
+        async with AsyncClient(url, timeout=50) as client:
+            with scope:
+                await client.session(log.name).replace(MANY)
+    assert (data(log), discards) == (OLD, [True])
 
 
 @pytest.mark.parametrize(

@@ -274,30 +274,24 @@ async def test_a_source_stays_open_until_its_job_ends(_: AsyncClient, chat: Asyn
 
 
 @pytest.mark.nightly(job="replies")
-def test_the_timeout_spans_many_responses(node: Node) -> None:
-    async def main() -> None:
-        async with AsyncClient(node.url) as client:
-            reply = await ask(client.session("idle"), "r1", timeout=5)
-            assert await shown(reply, duration=1) == ([], {"status": "failed", "reason": "no job has worked on it"})
-
-    asyncio.run(main())
+async def test_the_timeout_spans_many_responses(node: Node) -> None:
+    async with AsyncClient(node.url) as client:
+        reply = await ask(client.session("idle"), "r1", timeout=5)
+        assert await shown(reply, duration=1) == ([], {"status": "failed", "reason": "no job has worked on it"})
 
 
 @pytest.mark.nightly(job="replies")
-def test_a_reader_needs_no_write_access(closed: Closed) -> None:
+async def test_a_reader_needs_no_write_access(closed: Closed) -> None:
     def client_with(name: str, rule: str) -> AsyncClient:
         return AsyncClient(*closed.urls, token=closed.token("create", name, rule), authority=closed.authority)
 
-    async def main() -> None:
-        async with client_with("app", "--write=*") as app, client_with("viewer", "--read=sessions/*") as viewer:
-            await answer(await ask(app.session("shared"), "r1"), "Hi")
-            assert await shown(viewer.session("shared").reply("r1")) == (["Hi"], COMPLETE)
-            await ask(app.session("shared"), "r2", timeout=0.2)
-            assert (await shown(viewer.session("shared").reply("r2")))[1]["status"] == "failed"
-        async with client_with("narrow", "--write=sessions/shared") as narrow:
-            assert await narrow.session("shared").delete() and not await narrow.session("shared").delete()
-
-    asyncio.run(main())
+    async with client_with("app", "--write=*") as app, client_with("viewer", "--read=sessions/*") as viewer:
+        await answer(await ask(app.session("shared"), "r1"), "Hi")
+        assert await shown(viewer.session("shared").reply("r1")) == (["Hi"], COMPLETE)
+        await ask(app.session("shared"), "r2", timeout=0.2)
+        assert (await shown(viewer.session("shared").reply("r2")))[1]["status"] == "failed"
+    async with client_with("narrow", "--write=sessions/shared") as narrow:
+        assert await narrow.session("shared").delete() and not await narrow.session("shared").delete()
 
 
 def test_a_finished_reply_fits_one_response_on_a_slow_link(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:

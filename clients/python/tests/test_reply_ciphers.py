@@ -9,7 +9,7 @@ from raftd import AsyncClient
 from raftd._adapters.conversations.conversations import Conversations
 from raftd._adapters.conversations.run import framework_run
 from replies import LONG, shown
-from test_reply_pending import Chat, asynchronous
+from test_reply_pending import Chat
 from test_reply_waiting import IN_JAVASCRIPT
 
 
@@ -35,7 +35,6 @@ async def stored(chat):
 
 
 @pytest.mark.parametrize("started_with_cipher", [True, False])
-@asynchronous
 async def test_readers_with_the_cipher_get_what_the_job_wrote(node, started_with_cipher):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = with_cipher(plain := Chat(client))
@@ -58,7 +57,6 @@ async def test_readers_with_the_cipher_get_what_the_job_wrote(node, started_with
 @pytest.mark.parametrize(
     "stopper", ["cipher", "plain", pytest.param("javascript", marks=[pytest.mark.debian("nodejs"), pytest.mark.ci])]
 )
-@asynchronous
 async def test_a_stop_needs_no_cipher_to_keep_the_text(node, stopper):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = with_cipher(plain := Chat(client))
@@ -76,7 +74,6 @@ async def test_a_stop_needs_no_cipher_to_keep_the_text(node, stopper):
         assert await chat.history() == ["secret?", "secret:", "b?", "b:!"]
 
 
-@asynchronous
 async def test_without_the_cipher_nothing_is_read_or_stored(node):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = with_cipher(Chat(client))

@@ -121,35 +121,34 @@ def workers(command: list[str]) -> Iterator[list[subprocess.Popen[Any]]]:
 @pytest.mark.parametrize(
     "rounds", [pytest.param(1, marks=pytest.mark.extended), pytest.param(20, marks=pytest.mark.nightly(job="replies"))]
 )
-def test_each_question_has_at_most_one_answer(cluster: Cluster, urls: list[str], random: Random, rounds: int) -> None:
-    async def main() -> None:
-        async with AsyncClient(*urls, timeout=50) as client:
-            run = Run(client, random)
-            command = [sys.executable, str(Path(__file__).with_name("reply_worker.py")), run.prefix, *urls]
-            with workers(command) as started:
-                async with asyncio.TaskGroup() as tabs:
-                    for chat in run.chats * 2:
-                        tabs.create_task(run.use_tab(chat, Random(random.random())))
-                    for fault in ["worker", "leader", "worker"] * rounds:
-                        # On a busy machine, workers would otherwise be killed faster than they start.
-                        async with asyncio.timeout(LONG):
-                            while not any([await client.get(f"ready/{worker.pid}") for worker in started]):
-                                await asyncio.sleep(0.1)
-                        await asyncio.sleep(random.uniform(0.3, 1.0))
-                        assert [worker.poll() for worker in started] == [None, None]
-                        if fault == "worker":
-                            children.kill(started.pop(random.randrange(2)))
-                            started.append(children.start(command))
-                        else:
-                            leader = await asyncio.to_thread(cluster.wait_leader)
-                            leader.kill()
-                            await asyncio.to_thread(cluster.wait_leader)
-                            # Not in another thread: a node ends with the thread that started it.
-                            leader.start()
-                            await asyncio.to_thread(cluster.wait_ready, [leader], 60)
-                    run.is_over = True
-                statuses = await run.judge()
-            print(dict(statuses))
-            assert rounds == 1 or statuses.keys() == {"complete", "stopped", "superseded", "failed"}
-
-    asyncio.run(main())
+async def test_each_question_has_at_most_one_answer(
+    cluster: Cluster, urls: list[str], random: Random, rounds: int
+) -> None:
+    async with AsyncClient(*urls, timeout=50) as client:
+        run = Run(client, random)
+        command = [sys.executable, str(Path(__file__).with_name("reply_worker.py")), run.prefix, *urls]
+        with workers(command) as started:
+            async with asyncio.TaskGroup() as tabs:
+                for chat in run.chats * 2:
+                    tabs.create_task(run.use_tab(chat, Random(random.random())))
+                for fault in ["worker", "leader", "worker"] * rounds:
+                    # On a busy machine, workers would otherwise be killed faster than they start.
+                    async with asyncio.timeout(LONG):
+                        while not any([await client.get(f"ready/{worker.pid}") for worker in started]):
+                            await asyncio.sleep(0.1)
+                    await asyncio.sleep(random.uniform(0.3, 1.0))
+                    assert [worker.poll() for worker in started] == [None, None]
+                    if fault == "worker":
+                        children.kill(started.pop(random.randrange(2)))
+                        started.append(children.start(command))
+                    else:
+                        leader = await asyncio.to_thread(cluster.wait_leader)
+                        leader.kill()
+                        await asyncio.to_thread(cluster.wait_leader)
+                        # Not in another thread: a node ends with the thread that started it.
+                        leader.start()
+                        await asyncio.to_thread(cluster.wait_ready, [leader], 60)
+                run.is_over = True
+            statuses = await run.judge()
+        print(dict(statuses))
+        assert rounds == 1 or statuses.keys() == {"complete", "stopped", "superseded", "failed"}

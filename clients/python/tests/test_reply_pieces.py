@@ -13,7 +13,6 @@ from javascript_actor import EVENTS, javascript
 from raftd import AsyncClient, Client, InvalidRequest, Message, ReplyEnded
 from raftd._base import json as _json
 from raftd._http.sse import Parser
-from testbed.cluster import Cluster
 
 LIMIT = 256 << 10
 TOO_DEEP = 20_000
@@ -38,11 +37,8 @@ WRAPPERS = [lambda value: [value], lambda value: (1, value), lambda value: {"res
 
 
 @pytest.fixture(scope="module")
-def url(programs, tmp_path_factory):
-    flags = [f"--max-append-size={LIMIT}", f"--max-session-size={4 * LIMIT}"]
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0].url
+def url(shared_node):
+    return shared_node(f"--max-append-size={LIMIT}", f"--max-session-size={4 * LIMIT}").url
 
 
 @pytest.fixture

@@ -14,7 +14,6 @@ from raftd._leases.requests import Terms, acquire
 from raftd._logs.writes import Write
 from replies import stored
 from servers import forward, serving
-from testbed.cluster import Cluster
 
 LIMIT = 600_000
 SESSION_LIMIT = 8000
@@ -33,19 +32,13 @@ IN_JAVASCRIPT = "return await client.session(chat).reply('new').start(options).t
 
 
 @pytest.fixture(scope="module")
-def url(programs, tmp_path_factory):
-    flags = [f"--max-append-size={LIMIT}"]
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0].url
+def url(shared_node):
+    return shared_node(f"--max-append-size={LIMIT}").url
 
 
 @pytest.fixture(scope="module")
-def small_url(programs, tmp_path_factory):
-    flags = [f"--max-session-size={SESSION_LIMIT}"]
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0].url
+def small_url(shared_node):
+    return shared_node(f"--max-session-size={SESSION_LIMIT}").url
 
 
 @pytest.fixture(params=["python", pytest.param("javascript", marks=[pytest.mark.debian("nodejs"), pytest.mark.ci])])
@@ -184,20 +177,17 @@ def test_a_question_beyond_one_request(url, question):
 
 
 @pytest.mark.parametrize("is_valid", [False, True])
-def test_concurrent_starts_leave_the_reply_only_if_one_succeeds(url, random, is_valid):
-    async def main():
-        async def send_later(step):
-            for _ in range(random.choice([0, 0, 5])):
-                await other.get("pause")
-            return await send(step)
+async def test_concurrent_starts_leave_the_reply_only_if_one_succeeds(url, random, is_valid):
+    async def send_later(step):
+        for _ in range(random.choice([0, 0, 5])):
+            await other.get("pause")
+        return await send(step)
 
-        async with AsyncClient(url) as client, AsyncClient(url) as other:
-            send = client._transport.send
-            for _ in range(10):
-                reply = client.session(uuid4().hex).reply("r")
-                starts = [reply.start(**REJECTED["name"]), reply.start(**{} if is_valid else REJECTED["name"])]
-                with patch.object(client._transport, "send", send_later):
-                    await asyncio.gather(*starts, return_exceptions=True)
-                assert (await reply.read()).status == ("open" if is_valid else "gone")
-
-    asyncio.run(main())
+    async with AsyncClient(url) as client, AsyncClient(url) as other:
+        send = client._transport.send
+        for _ in range(10):
+            reply = client.session(uuid4().hex).reply("r")
+            starts = [reply.start(**REJECTED["name"]), reply.start(**{} if is_valid else REJECTED["name"])]
+            with patch.object(client._transport, "send", send_later):
+                await asyncio.gather(*starts, return_exceptions=True)
+            assert (await reply.read()).status == ("open" if is_valid else "gone")

@@ -9,7 +9,7 @@ from javascript_actor import javascript
 from raftd import AsyncClient, ReplyInfo
 from raftd._adapters.conversations.run import framework_run
 from replies import LONG, shown, status_of
-from test_reply_pending import STEPS, Chat, asynchronous
+from test_reply_pending import STEPS, Chat
 
 IN_JAVASCRIPT = """
     const replies = new RaftdSessionStore(client, { prefix }).replies({ projectKey: "p", sessionId: "s" });
@@ -24,7 +24,6 @@ async def until_attended(chat, id):
 
 @pytest.mark.parametrize("step", [each for each in STEPS if each != "storing"])
 @pytest.mark.parametrize("then", ["rerun", "stop"])
-@asynchronous
 async def test_questions_follow_the_decided_reply(node, step, then):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = Chat(client)
@@ -47,7 +46,6 @@ async def test_questions_follow_the_decided_reply(node, step, then):
         assert (await chat.queue.info()).state == {}
 
 
-@asynchronous
 async def test_a_decided_job_delivers_its_own_messages_and_keeps_later_ones(node):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = Chat(client)
@@ -63,7 +61,6 @@ async def test_a_decided_job_delivers_its_own_messages_and_keeps_later_ones(node
 
 
 @pytest.mark.parametrize("end", ["stop", "delete"])
-@asynchronous
 async def test_a_waiting_job_is_cancelled(node, end):
     async def job():
         async with chat.reply("a"):
@@ -83,7 +80,6 @@ async def test_a_waiting_job_is_cancelled(node, end):
         assert await chat.replies.current_reply() is None
 
 
-@asynchronous
 async def test_the_timeout_of_a_waiting_reply_begins_with_its_turn(node):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = Chat(client)
@@ -94,7 +90,6 @@ async def test_the_timeout_of_a_waiting_reply_begins_with_its_turn(node):
         assert await shown(waiting) == ([], {"status": "failed", "reason": "no job has worked on it"})
 
 
-@asynchronous
 async def test_a_decision_without_a_job_fails_and_frees_the_question(node):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = Chat(client)
@@ -108,7 +103,6 @@ async def test_a_decision_without_a_job_fails_and_frees_the_question(node):
 @pytest.mark.ci
 @pytest.mark.extended
 @pytest.mark.parametrize(("failures", "answer"), [(1, ["d:!"]), (2, [])])
-@asynchronous
 async def test_a_waiting_job_leaves_the_only_slot_to_a_retry(node, failures, answer):
     async def handle(job):
         attempts.append((job.reply_id, job.attempt))
@@ -129,7 +123,6 @@ async def test_a_waiting_job_leaves_the_only_slot_to_a_retry(node, failures, ans
 
 @pytest.mark.debian("nodejs")
 @pytest.mark.ci
-@asynchronous
 async def test_javascript_waits_and_settles_like_python(node):
     async with AsyncClient(node.url) as client, asyncio.timeout(LONG):
         chat = Chat(client)

@@ -114,27 +114,31 @@ class Scene:
         return loaded
 
 
-def run(follower: Follower, scenario: Callable[[Scene], Awaitable[None]]) -> None:
-    async def main() -> None:
-        async with AsyncClient(follower.url, timeout=50) as client, AsyncClient(follower.node.url) as other:
-            await scenario(Scene(follower, client, other))
+@pytest.fixture
+def client(follower: Follower) -> AsyncClient:
+    return AsyncClient(follower.url, timeout=50)
 
-    asyncio.run(main())
+
+@pytest.fixture
+def other(node: Node) -> AsyncClient:
+    return AsyncClient(node.url)
+
+
+@pytest.fixture
+def scene(follower: Follower, client: AsyncClient, other: AsyncClient) -> Scene:
+    return Scene(follower, client, other)
 
 
 @pytest.mark.parametrize("is_prefix", [False, True])
 @pytest.mark.parametrize("last", [None, 5])
-def test_a_turn_takes_four_commits_and_a_linearizable_load(
-    follower: Follower, is_prefix: bool, last: int | None
+async def test_a_turn_takes_four_commits_and_a_linearizable_load(
+    scene: Scene, follower: Follower, is_prefix: bool, last: int | None
 ) -> None:
-    async def scenario(scene: Scene) -> None:
-        # The log is absent, then read whole, then cached.
-        for _ in range(3):
-            follower.requests.clear()
-            await scene.turn("x" * MIN_CACHED_BYTES, "output", is_prefix=is_prefix, last=last)
-            assert follower.requests == ["acquire", "stale", "read", "write", "write", "release"]
-
-    run(follower, scenario)
+    # The log is absent, then read whole, then cached.
+    for _ in range(3):
+        follower.requests.clear()
+        await scene.turn("x" * MIN_CACHED_BYTES, "output", is_prefix=is_prefix, last=last)
+        assert follower.requests == ["acquire", "stale", "read", "write", "write", "release"]
 
 
 @pytest.mark.parametrize(
@@ -143,20 +147,17 @@ def test_a_turn_takes_four_commits_and_a_linearizable_load(
     ids=["briefly", "long"],
 )
 @pytest.mark.parametrize("first", ["small", "x" * MIN_CACHED_BYTES], ids=["whole", "cached"])
-def test_a_state_before_the_grant_is_rejected(
-    follower: Follower, first: str, lagging_reads: float, expected: list[str]
+async def test_a_state_before_the_grant_is_rejected(
+    scene: Scene, follower: Follower, first: str, lagging_reads: float, expected: list[str]
 ) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(append=[first])
-        for _ in range(2):
-            await scene.turn()
-        follower.freeze(lagging_reads)
-        await scene.foreign.write(append=["previous turn"])
-        follower.requests.clear()
-        assert await scene.turn() == [first, "previous turn"]
-        assert follower.requests == ["acquire", *expected, "release"]
-
-    run(follower, scenario)
+    await scene.foreign.write(append=[first])
+    for _ in range(2):
+        await scene.turn()
+    follower.freeze(lagging_reads)
+    await scene.foreign.write(append=["previous turn"])
+    follower.requests.clear()
+    assert await scene.turn() == [first, "previous turn"]
+    assert follower.requests == ["acquire", *expected, "release"]
 
 
 async def own_write(scene: Scene) -> None:
@@ -173,64 +174,54 @@ async def foreign_write(scene: Scene) -> None:
 
 
 @pytest.mark.parametrize("change", [own_write, own_fork, foreign_write])
-def test_the_first_load_is_linearizable(follower: Follower, change: Callable[[Scene], Awaitable[None]]) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.turn()
-        async with scene.holding() as held:
-            follower.freeze()
-            await change(scene)
-            assert await scene.load(held) == ["new"]
-
-    run(follower, scenario)
-
-
-def test_a_load_finds_a_write_whose_outcome_was_unknown(follower: Follower) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.turn()
-        hastened(scene.client)
-        async with scene.holding() as held:
-            follower.freeze()
-            follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "write" else response
-            with pytest.raises(Unavailable):
-                await own_write(scene)
-            assert await scene.load(held) == ["new"]
-
-    run(follower, scenario)
-
-
-def test_a_second_load_and_one_after_the_run_are_linearizable(follower: Follower) -> None:
-    async def scenario(scene: Scene) -> None:
-        async with scene.holding() as held:
-            await scene.load(held)
-            follower.freeze()
-            await scene.foreign.write(append=[1])
-            assert await scene.load(held) == [1]
-        async with scene.holding() as held:
-            pass
+async def test_the_first_load_is_linearizable(
+    scene: Scene, follower: Follower, change: Callable[[Scene], Awaitable[None]]
+) -> None:
+    await scene.turn()
+    async with scene.holding() as held:
         follower.freeze()
-        await scene.foreign.write(append=[2])
-        assert await scene.load(held) == [1, 2]
-
-    run(follower, scenario)
+        await change(scene)
+        assert await scene.load(held) == ["new"]
 
 
-def test_a_response_without_a_revision_is_rejected(follower: Follower) -> None:
+async def test_a_load_finds_a_write_whose_outcome_was_unknown(scene: Scene, follower: Follower) -> None:
+    await scene.turn()
+    hastened(scene.client)
+    async with scene.holding() as held:
+        follower.freeze()
+        follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "write" else response
+        with pytest.raises(Unavailable):
+            await own_write(scene)
+        assert await scene.load(held) == ["new"]
+
+
+async def test_a_second_load_and_one_after_the_run_are_linearizable(scene: Scene, follower: Follower) -> None:
+    async with scene.holding() as held:
+        await scene.load(held)
+        follower.freeze()
+        await scene.foreign.write(append=[1])
+        assert await scene.load(held) == [1]
+    async with scene.holding() as held:
+        pass
+    follower.freeze()
+    await scene.foreign.write(append=[2])
+    assert await scene.load(held) == [1, 2]
+
+
+async def test_a_response_without_a_revision_is_rejected(scene: Scene, follower: Follower) -> None:
     def without_revision(_: Request, response: Response) -> Response:
         response.headers.pop("raftd-revision", None)
         return response
 
-    async def scenario(scene: Scene) -> None:
-        follower.rewrite = without_revision
-        await scene.turn()
-        assert follower.requests.count("read") == 2
-
-    run(follower, scenario)
+    follower.rewrite = without_revision
+    await scene.turn()
+    assert follower.requests.count("read") == 2
 
 
 @pytest.mark.parametrize("is_prefix", [False, True])
 @pytest.mark.parametrize("expires_in", [0, 60, 150, 3000])
-def test_the_first_renewal_comes_before_the_expiry(
-    follower: Follower, monkeypatch: pytest.MonkeyPatch, is_prefix: bool, expires_in: float
+async def test_the_first_renewal_comes_before_the_expiry(
+    scene: Scene, follower: Follower, monkeypatch: pytest.MonkeyPatch, is_prefix: bool, expires_in: float
 ) -> None:
     pauses: asyncio.Queue[tuple[float, asyncio.Event]] = asyncio.Queue()
 
@@ -238,22 +229,19 @@ def test_the_first_renewal_comes_before_the_expiry(
         pauses.put_nowait((seconds, is_over := asyncio.Event()))
         await is_over.wait()
 
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(ttl=DAY)
-        follower.report(expires_in=expires_in)
-        async with asyncio.timeout(60), scene.holding(is_prefix):
-            pause, is_over = await pauses.get()
-            is_short = expires_in <= 60
-            assert follower.requests.count("renew") == is_short
-            # The cluster's clock may lag by 30 s, and jump by 60 s.
-            assert 0 < pause <= (DAY if is_short else expires_in - 90) / 2
-            is_over.set()
-            pause, _ = await pauses.get()
-            assert follower.requests.count("renew") == is_short + 1 and pause <= DAY / 2
-
     patched = SimpleNamespace(**vars(asyncio) | {"sleep": sleep})
     monkeypatch.setattr("raftd._adapters.conversations.conversations.asyncio", patched)
-    run(follower, scenario)
+    await scene.foreign.write(ttl=DAY)
+    follower.report(expires_in=expires_in)
+    async with asyncio.timeout(60), scene.holding(is_prefix):
+        pause, is_over = await pauses.get()
+        is_short = expires_in <= 60
+        assert follower.requests.count("renew") == is_short
+        # The cluster's clock may lag by 30 s, and jump by 60 s.
+        assert 0 < pause <= (DAY if is_short else expires_in - 90) / 2
+        is_over.set()
+        pause, _ = await pauses.get()
+        assert follower.requests.count("renew") == is_short + 1 and pause <= DAY / 2
 
 
 @pytest.mark.parametrize("is_prefix", [False, True])
@@ -262,18 +250,15 @@ def test_the_first_renewal_comes_before_the_expiry(
     [(DAY, "stale read renew"), (100, "stale renew read"), (None, "stale read")],
     ids=["long", "short", "none"],
 )
-def test_a_hold_that_only_reads_restarts_the_ttl_once(
-    follower: Follower, is_prefix: bool, ttl: float | None, expected: str
+async def test_a_hold_that_only_reads_restarts_the_ttl_once(
+    scene: Scene, follower: Follower, is_prefix: bool, ttl: float | None, expected: str
 ) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(append=["kept"], ttl=ttl)
-        assert await scene.turn(is_prefix=is_prefix) == ["kept"]
-        assert follower.requests == ["acquire", *expected.split(), "release"]
-
-    run(follower, scenario)
+    await scene.foreign.write(append=["kept"], ttl=ttl)
+    assert await scene.turn(is_prefix=is_prefix) == ["kept"]
+    assert follower.requests == ["acquire", *expected.split(), "release"]
 
 
-def test_a_hold_renews_the_logs_that_it_has_not_written(follower: Follower) -> None:
+async def test_a_hold_renews_the_logs_that_it_has_not_written(scene: Scene, follower: Follower) -> None:
     renewed: list[str] = []
 
     def record(request: Request, response: Response) -> Response:
@@ -281,64 +266,52 @@ def test_a_hold_renews_the_logs_that_it_has_not_written(follower: Follower) -> N
             renewed.append(unquote(request.path).rpartition("/")[2])
         return response
 
-    async def scenario(scene: Scene) -> None:
-        for suffix in ("", "/idle", "/popped", "/deleted"):
-            await scene.other.session(scene.name + suffix).write(append=[1], ttl=DAY)
-        follower.rewrite = record
-        async with scene.holding(is_prefix=True) as held:
-            await held.log(scene.name, "").write(append=[2])
-            await held.log(f"{scene.name}/popped", "").pop(lambda _: None)
-            await held.log(f"{scene.name}/deleted", "").delete()
-        assert renewed == ["idle"]
-        assert await scene.other.session(f"{scene.name}/deleted").info() is None
-
-    run(follower, scenario)
+    for suffix in ("", "/idle", "/popped", "/deleted"):
+        await scene.other.session(scene.name + suffix).write(append=[1], ttl=DAY)
+    follower.rewrite = record
+    async with scene.holding(is_prefix=True) as held:
+        await held.log(scene.name, "").write(append=[2])
+        await held.log(f"{scene.name}/popped", "").pop(lambda _: None)
+        await held.log(f"{scene.name}/deleted", "").delete()
+    assert renewed == ["idle"]
+    assert await scene.other.session(f"{scene.name}/deleted").info() is None
 
 
-def test_a_rejected_write_does_not_count_as_a_renewal(follower: Follower) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(ttl=DAY)
-        with pytest.raises(SessionChanged):
-            async with scene.holding() as held:
-                await held.log(scene.name, "").write(append=[1], if_revision=0)
-        assert follower.requests[-2:] == ["renew", "release"]
-
-    run(follower, scenario)
+async def test_a_rejected_write_does_not_count_as_a_renewal(scene: Scene, follower: Follower) -> None:
+    await scene.foreign.write(ttl=DAY)
+    with pytest.raises(SessionChanged):
+        async with scene.holding() as held:
+            await held.log(scene.name, "").write(append=[1], if_revision=0)
+    assert follower.requests[-2:] == ["renew", "release"]
 
 
-def test_a_cancelled_hold_restarts_the_ttl(follower: Follower) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(ttl=DAY)
-        with anyio.CancelScope() as scope:
-            async with scene.holding():
-                scope.cancel()
-                await asyncio.Event().wait()
-        assert follower.requests == ["acquire", "stale", "renew", "release"]
-
-    run(follower, scenario)
+async def test_a_cancelled_hold_restarts_the_ttl(scene: Scene, follower: Follower) -> None:
+    await scene.foreign.write(ttl=DAY)
+    with anyio.CancelScope() as scope:
+        async with scene.holding():
+            scope.cancel()
+            await asyncio.Event().wait()
+    assert follower.requests == ["acquire", "stale", "renew", "release"]
 
 
 @pytest.mark.parametrize("body_fails", [False, True])
-def test_a_failed_last_renewal_is_only_logged(
-    follower: Follower, caplog: pytest.LogCaptureFixture, body_fails: bool
+async def test_a_failed_last_renewal_is_only_logged(
+    scene: Scene, follower: Follower, caplog: pytest.LogCaptureFixture, body_fails: bool
 ) -> None:
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(ttl=DAY)
-        hastened(scene.client)
-        follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "renew" else response
-        with pytest.raises(KeyError) if body_fails else nullcontext():
-            async with scene.holding():
-                if body_fails:
-                    raise KeyError
-        assert follower.requests[-2:] == ["renew", "release"]
-        assert await scene.other.holder(scene.name) is None
-        assert "could not restart the TTL" in caplog.text
-
-    run(follower, scenario)
+    await scene.foreign.write(ttl=DAY)
+    hastened(scene.client)
+    follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "renew" else response
+    with pytest.raises(KeyError) if body_fails else nullcontext():
+        async with scene.holding():
+            if body_fails:
+                raise KeyError
+    assert follower.requests[-2:] == ["renew", "release"]
+    assert await scene.other.holder(scene.name) is None
+    assert "could not restart the TTL" in caplog.text
 
 
-def test_a_last_renewal_that_hangs_is_abandoned(
-    follower: Follower, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+async def test_a_last_renewal_that_hangs_is_abandoned(
+    scene: Scene, follower: Follower, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     is_over = threading.Event()
     limits: list[float] = []
@@ -352,7 +325,9 @@ def test_a_last_renewal_that_hangs_is_abandoned(
             is_over.wait(60)
         return response
 
-    async def scenario(scene: Scene) -> None:
+    patched = SimpleNamespace(**vars(asyncio) | {"timeout": timeout})
+    monkeypatch.setattr("raftd._adapters.conversations.conversations.asyncio", patched)
+    try:
         await scene.foreign.write(ttl=DAY)
         follower.rewrite = hang
         with pytest.raises(KeyError):
@@ -361,28 +336,19 @@ def test_a_last_renewal_that_hangs_is_abandoned(
         assert follower.requests == ["acquire", "stale", "release"]
         assert "could not restart the TTL" in caplog.text
         assert len(limits) == 1 and 0 < limits[0] <= 600 / 2
-
-    patched = SimpleNamespace(**vars(asyncio) | {"timeout": timeout})
-    monkeypatch.setattr("raftd._adapters.conversations.conversations.asyncio", patched)
-    try:
-        run(follower, scenario)
     finally:
         is_over.set()
 
 
 @pytest.mark.extended
-def test_an_idle_conversation_does_not_expire_while_it_is_held(follower: Follower) -> None:
+async def test_an_idle_conversation_does_not_expire_while_it_is_held(scene: Scene, follower: Follower) -> None:
     """The proxy makes it look like one with a long TTL, whose renewal can wait for the keeper."""
-
-    async def scenario(scene: Scene) -> None:
-        await scene.foreign.write(append=["kept"], ttl=20)
-        follower.report(ttl=DAY, expires_in=120)
-        async with scene.holding(ttl=None) as held:
-            assert "renew" not in follower.requests
-            unheld = scene.other.session(f"{scene.name}-unheld")
-            await unheld.write(ttl=20)
-            while await unheld.info():
-                await asyncio.sleep(0.1)
-            assert await scene.load(held) == ["kept"]
-
-    run(follower, scenario)
+    await scene.foreign.write(append=["kept"], ttl=20)
+    follower.report(ttl=DAY, expires_in=120)
+    async with scene.holding(ttl=None) as held:
+        assert "renew" not in follower.requests
+        unheld = scene.other.session(f"{scene.name}-unheld")
+        await unheld.write(ttl=20)
+        while await unheld.info():
+            await asyncio.sleep(0.1)
+        assert await scene.load(held) == ["kept"]

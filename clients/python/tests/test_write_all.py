@@ -31,7 +31,7 @@ def test_a_closed_writer_closes_the_source(node: Node) -> None:
         assert list(source) == []
 
 
-def test_a_cancellation_closes_the_source_only_if_it_ends_the_writer(node: Node) -> None:
+async def test_a_cancellation_closes_the_source_only_if_it_ends_the_writer(node: Node) -> None:
     async def cancelling() -> AsyncIterator[str]:
         for _ in range(2):
             assert (task := asyncio.current_task())
@@ -39,16 +39,13 @@ def test_a_cancellation_closes_the_source_only_if_it_ends_the_writer(node: Node)
             yield "cancelled"
         yield "unread"
 
-    async def main() -> None:
-        source = cancelling()
-        with pytest.raises(asyncio.CancelledError):
-            async with AsyncClient(node.url) as client, client.session("cancelled").writer(lease_ttl=LONG) as writer:
-                with pytest.raises(asyncio.CancelledError):
-                    await writer.write_all(source)
+    source = cancelling()
+    with pytest.raises(asyncio.CancelledError):
+        async with AsyncClient(node.url) as client, client.session("cancelled").writer(lease_ttl=LONG) as writer:
+            with pytest.raises(asyncio.CancelledError):
                 await writer.write_all(source)
-        assert await anext(source, None) is None
-
-    asyncio.run(main())
+            await writer.write_all(source)
+    assert await anext(source, None) is None
 
 
 def test_the_end_of_the_block_closes_a_failed_source(node: Node) -> None:

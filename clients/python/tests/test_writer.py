@@ -15,8 +15,7 @@ import raftd
 from raftd import AsyncClient, Client, Closure, Message, Session, WriterInfo
 from replies import LONG, abandon, data_until, info_of, stored
 from servers import Request, Response, forward, serving
-from testbed.cluster import Cluster
-from testbed.programs import Programs
+from testbed.node import Node
 
 MAX_APPEND_SIZE = 600_000
 
@@ -64,11 +63,8 @@ class Proxy:
 
 
 @pytest.fixture(scope="module")
-def url(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    flags = [f"--max-append-size={MAX_APPEND_SIZE}", "--max-value-size=100000"]
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), flags, count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0].url
+def url(shared_node: Callable[..., Node]) -> str:
+    return shared_node(f"--max-append-size={MAX_APPEND_SIZE}", "--max-value-size=100000").url
 
 
 @pytest.fixture

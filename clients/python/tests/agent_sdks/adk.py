@@ -1,9 +1,7 @@
 """What the tests of the ADK adapter share."""
 
-import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import asynccontextmanager
-from functools import wraps
 from uuid import uuid4
 
 from google.adk.agents import LlmAgent
@@ -18,16 +16,6 @@ from virtual import hastened
 
 USER = {"app_name": "app", "user_id": "user"}
 CHAT = USER | {"session_id": "chat"}
-
-
-def in_loop(test):
-    """Runs an asynchronous test."""
-
-    @wraps(test)
-    def run(**fixtures):
-        asyncio.run(test(**fixtures))
-
-    return run
 
 
 @asynccontextmanager

@@ -1,28 +1,17 @@
 """What the tests of the Claude and OpenAI adapters share."""
 
 import asyncio
-import inspect
 from contextlib import asynccontextmanager
-from functools import wraps
 
+import pytest
 from raftd import AsyncClient
 from servers import Request, forward
 
 
-def with_client(test):
-    """Runs an asynchronous test, whose first parameter is a client of the three nodes."""
-
-    @wraps(test)
-    def run(urls, **fixtures):
-        async def main():
-            async with AsyncClient(*urls, timeout=50) as client:
-                await test(client, **fixtures)
-
-        asyncio.run(main())
-
-    first, *others = inspect.signature(test).parameters.values()
-    run.__signature__ = inspect.Signature([first.replace(name="urls"), *others])
-    return run
+@pytest.fixture
+def client(urls):
+    """Of all nodes, and without a time limit for the test."""
+    return AsyncClient(*urls, timeout=50)
 
 
 @asynccontextmanager

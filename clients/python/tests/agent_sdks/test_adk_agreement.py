@@ -13,7 +13,7 @@ from google.adk.sessions.base_session_service import GetSessionConfig
 from google.adk.sessions.sqlite_session_service import SqliteSessionService
 from google.genai.types import Content, Part
 
-from .adk import in_loop, services
+from .adk import services
 
 OPERATIONS = 600
 APPS = ["a", "a/b"]
@@ -137,7 +137,6 @@ async def outcome(operation, service, sessions):
         return type(error)
 
 
-@in_loop
 async def test_it_agrees_with_sqlite(node, random, tmp_path):
     sqlite = SqliteSessionService(str(tmp_path / "sessions.db"))
     operations = Operations(random)

@@ -19,7 +19,7 @@ from servers import forward, serving
 from testbed.proxy import HTTPProxy
 from virtual import hastened
 
-from .adk import CHAT, USER, event, in_loop
+from .adk import CHAT, USER, event
 from .test_adk_storage import DEEP
 from .test_token_function import TEXT, shared_client, using
 from .test_users import token_for
@@ -96,7 +96,6 @@ def test_the_comparison_has_every_method():
     assert {name for name, _ in inspect.getmembers(BaseMemoryService) if not name.startswith("_")} == set(METHODS)
 
 
-@in_loop
 async def test_it_agrees_with_the_in_memory_service(node, random, monkeypatch):
     monkeypatch.setattr("raftd.google_adk._memory_cache.PAGE_ENTRIES", 7)
     for _ in range(12):
@@ -113,7 +112,6 @@ async def test_it_agrees_with_the_in_memory_service(node, random, monkeypatch):
                 assert len(ours) == 10 or all(each in ours for each in theirs), search
 
 
-@in_loop
 async def test_a_session_that_is_added_twice_is_stored_once(node):
     unusual = event("tea \udc00")
     unusual.content.parts.append(Part.from_function_call(name="f", args={"a": [nan, inf, 10**40, 1e22, DEEP]}))
@@ -126,7 +124,6 @@ async def test_a_session_that_is_added_twice_is_stored_once(node):
         assert await found(second, "tea") == ["tea", "tea \udc00"]
 
 
-@in_loop
 async def test_an_addition_whose_response_was_lost_is_stored_once(node):
     chat = session([event("tea")])
     with HTTPProxy(node.client_port) as proxy:
@@ -144,7 +141,6 @@ async def test_an_addition_whose_response_was_lost_is_stored_once(node):
 
 @pytest.mark.ci
 @pytest.mark.parametrize("is_applied", [False, True])
-@in_loop
 async def test_an_addition_whose_leader_is_killed_is_stored_once(cluster, is_applied):
     def respond(request):
         if not leader.is_running:
@@ -167,7 +163,6 @@ async def test_an_addition_whose_leader_is_killed_is_stored_once(cluster, is_app
     cluster.start([leader])
 
 
-@in_loop
 async def test_concurrent_changes_are_all_applied_once(node):
     chats = [session([event(f"tea {number}")], str(number)) for number in range(8)]
     async with workers(node.url, 3) as (*services, log):
@@ -178,7 +173,6 @@ async def test_concurrent_changes_are_all_applied_once(node):
         assert str(await log.read()).count("tea") == 8
 
 
-@in_loop
 async def test_a_deletion_erases_a_memory_that_was_replaced(node):
     async with workers(node.url, 1) as (service, log):
         await service.add_session_to_memory(session([secret := event("secret")]))
@@ -187,7 +181,6 @@ async def test_a_deletion_erases_a_memory_that_was_replaced(node):
         assert "secret" not in str(await log.read())
 
 
-@in_loop
 async def test_an_event_that_is_too_large_changes_nothing(node):
     async with workers(node.url, 1) as (service, _):
         await service.add_session_to_memory(session([event("tea")]))
@@ -196,7 +189,6 @@ async def test_an_event_that_is_too_large_changes_nothing(node):
         assert await found(service, "tea") == ["tea"]
 
 
-@in_loop
 async def test_only_the_changes_of_a_large_history_are_transferred(node):
     events = [event(f"word{number} " + "tea " * 100) for number in range(1200)]
     with HTTPProxy(node.client_port) as traffic:
@@ -217,28 +209,25 @@ async def test_only_the_changes_of_a_large_history_are_transferred(node):
             assert len(await found(reader, "word3 word1199")) == 2
 
 
-@in_loop
-async def test_a_run_that_has_failed_cannot_replace_newer_memories(node):
+async def test_a_run_that_has_failed_cannot_replace_newer_memories(client):
     async def add_late():
         await may_add.wait()
         await memory.add_session_to_memory(session([]))
 
     may_add = asyncio.Event()
-    async with AsyncClient(node.url, timeout=50) as client:
-        memory = RaftdMemoryService(client, prefix="fenced/")
-        with suppress(ConnectionError):
-            async with RaftdSessionService(client, prefix="fenced/").exclusive(**CHAT, lease_ttl=600):
-                await memory.add_session_to_memory(session([event("tea")]))
-                late = asyncio.create_task(add_late())
-                raise ConnectionError
-        may_add.set()
-        with pytest.raises(LeaseLost):
-            await late
-        assert await found(memory, "tea") == ["tea"]
+    memory = RaftdMemoryService(client, prefix="fenced/")
+    with suppress(ConnectionError):
+        async with RaftdSessionService(client, prefix="fenced/").exclusive(**CHAT, lease_ttl=600):
+            await memory.add_session_to_memory(session([event("tea")]))
+            late = asyncio.create_task(add_late())
+            raise ConnectionError
+    may_add.set()
+    with pytest.raises(LeaseLost):
+        await late
+    assert await found(memory, "tea") == ["tea"]
 
 
 @pytest.mark.parametrize("release", ["0.11", None])
-@in_loop
 async def test_a_release_hides_and_erases_memories_with_its_token_rules(closed, release):
     package = released(release) if release else import_module("raftd")
     ids = USER | {"app_name": uuid4().hex}
@@ -260,7 +249,6 @@ async def test_a_release_hides_and_erases_memories_with_its_token_rules(closed, 
         assert not await found(memory, "private", ids)
 
 
-@in_loop
 async def test_cached_memories_need_the_rules_of_their_user(closed):
     async with shared_client(closed) as client:
         memory = RaftdMemoryService(client)

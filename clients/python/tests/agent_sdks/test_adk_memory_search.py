@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from .adk import USER, event, in_loop
+from .adk import USER, event
 from .test_adk_memory import found, workers
 
 LANGUAGES = {
@@ -27,7 +27,6 @@ LANGUAGES = {
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-@in_loop
 async def test_a_question_finds_the_memory_with_its_subject_first(node, language, random):
     statement, question, subjects = LANGUAGES[language]
     subjects = random.sample(subjects.split(), 12)
@@ -43,7 +42,6 @@ async def test_a_question_finds_the_memory_with_its_subject_first(node, language
         assert first.data["content"] == events[0].content.model_dump(mode="json", exclude_none=True)
 
 
-@in_loop
 async def test_the_work_on_the_event_loop_does_not_grow_with_the_history(node, random):
     """Work is counted in calls of functions. Decoding one page is the most that may happen in one turn of the loop."""
 
@@ -76,7 +74,6 @@ async def test_the_work_on_the_event_loop_does_not_grow_with_the_history(node, r
         assert long < 2 * short
 
 
-@in_loop
 async def test_metadata_is_rejected(node):
     async with workers(node.url, 1) as (service, log):
         with pytest.raises(ValueError, match="custom_metadata"):

@@ -22,7 +22,7 @@ from raftd import AsyncClient, NotFound
 from raftd.google_adk import RaftdSessionService, stream_reply
 from replies import LONG, crash, shown, status_of, until_text
 
-from .adk import CHAT, event, in_loop, services, texts
+from .adk import CHAT, event, services, texts
 from .generated_adk import Model, call, said
 from .test_users import token_for
 
@@ -112,7 +112,6 @@ def payments():
     return paid, FunctionTool(pay, require_confirmation=True)
 
 
-@in_loop
 async def test_start_takes_each_form_of_question(node):
     image = Content(role="user", parts=[Part(text="d"), Part.from_bytes(data=b"\xff\x00", mime_type="image/png")])
     async with chat_with(node, agent("Yes")) as chat:
@@ -127,7 +126,6 @@ async def test_start_takes_each_form_of_question(node):
         assert texts(session) == [*"abcd", "Yes"] and session.events[3].content == image
 
 
-@in_loop
 async def test_plugins_check_pending_questions(node):
     class Guard(BasePlugin):
         async def on_user_message_callback(self, *, invocation_context, user_message):
@@ -141,7 +139,6 @@ async def test_plugins_check_pending_questions(node):
         assert texts(await chat.session()) == ["A", "B", "Yes"]
 
 
-@in_loop
 async def test_a_stopped_text_keeps_the_transfer(node):
     root = agent(call("transfer_to_agent", agent_name="clerk"), sub_agents=[agent(STALL, "Yes", name="clerk")])
     async with chat_with(node, root) as chat:
@@ -155,7 +152,6 @@ async def test_a_stopped_text_keeps_the_transfer(node):
         assert session.events[-3].custom_metadata["status"] == "stopped"
 
 
-@in_loop
 async def test_a_rewind_discards_a_stopped_text(node):
     async with chat_with(node, agent(STALL, "Yes")) as chat:
         job = await chat.stalled_job(reply := await chat.start("Go", keep_partial=True))
@@ -167,7 +163,6 @@ async def test_a_rewind_discards_a_stopped_text(node):
         assert await chat.ask("Again") == ["Yes"] and "Wait" not in str((await chat.session()).events)
 
 
-@in_loop
 async def test_a_confirmation_covers_one_call_until_the_next_question(node):
     paid, pay = payments()
     async with chat_with(node, agent(call("pay", amount=5), call("pay", amount=5000), "Fine", tools=[pay])) as chat:
@@ -187,7 +182,6 @@ async def test_a_confirmation_covers_one_call_until_the_next_question(node):
         assert first["name"] == "pay" and paid == [5]
 
 
-@in_loop
 async def test_a_confirmation_outlasts_a_question_that_the_job_was_given(node):
     paid, pay = payments()
     async with chat_with(node, agent(call("pay", amount=5), "Five", "Paid", tools=[pay])) as chat:
@@ -196,7 +190,6 @@ async def test_a_confirmation_outlasts_a_question_that_the_job_was_given(node):
         assert words(await chat.ask(response(request, request["name"], confirmed=True))) == ["Paid"] and paid == [5]
 
 
-@in_loop
 async def test_a_running_question_that_the_job_was_given_withdraws_a_click(node, monkeypatch):
     monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with chat_with(node, agent(STALL)) as chat:
@@ -205,7 +198,6 @@ async def test_a_running_question_that_the_job_was_given_withdraws_a_click(node,
         await crash(job)
 
 
-@in_loop
 async def test_a_long_running_tool_outlasts_a_question(node):
     def export():
         pass
@@ -216,7 +208,6 @@ async def test_a_long_running_tool_outlasts_a_question(node):
         assert await chat.ask(response(pause, pause["name"], rows=3)) == ["Done"]
 
 
-@in_loop
 async def test_a_task_continues_after_a_question_and_a_crash(node):
     task = agent("Where?", STALL, call("finish_task", result="Oslo"), name="booker", mode="task")
     async with chat_with(node, agent(call("booker", request="x"), "Booked", sub_agents=[task])) as chat:
@@ -225,7 +216,6 @@ async def test_a_task_continues_after_a_question_and_a_crash(node):
 
 
 @pytest.mark.parametrize("inner", [False, True])
-@in_loop
 async def test_inner_agents(node, inner):
     async def consult(tool_context):
         return await tool_context.run_node(agent("C", name="c"), "x")
@@ -242,7 +232,6 @@ async def test_inner_agents(node, inner):
     ("options", "expected"),
     [({}, ["12", "Wait"]), ({"show_result": "always"}, ["12", "Wait 12"]), ({"show_result": "never"}, ["", "Wait"])],
 )
-@in_loop
 async def test_a_result_appears_only_in_an_empty_reply(node, options, expected):
     def price(tool_context):
         tool_context.actions.skip_summarization = True
@@ -254,7 +243,6 @@ async def test_a_result_appears_only_in_an_empty_reply(node, options, expected):
             assert words(await chat.ask("Go", **options)) == text.split()
 
 
-@in_loop
 async def test_a_rerun_tells_two_calls_of_a_subagent_apart(node):
     clerk = agent("one", "two", name="clerk", mode="single_turn")
     root = agent(call("clerk", request="1"), STALL, call("clerk", request="2"), "Done", sub_agents=[clerk])
@@ -264,7 +252,6 @@ async def test_a_rerun_tells_two_calls_of_a_subagent_apart(node):
         assert results == [{"result": "one"}, {"result": "two"}]
 
 
-@in_loop
 async def test_a_rerun_of_a_workflow_skips_finished_nodes_and_failed_attempts(node):
     runs = []
 
@@ -281,7 +268,6 @@ async def test_a_rerun_of_a_workflow_skips_finished_nodes_and_failed_attempts(no
         assert await chat.ask_with_crash(show_result="always") == ["Hi", "Bye", "Ada"] and runs == ["prepare"]
 
 
-@in_loop
 async def test_a_rerun_begins_with_the_earlier_state(node):
     def only_once(callback_context):
         return None if callback_context.state["user:stage"] == "new" else said("Skipped").content
@@ -294,7 +280,6 @@ async def test_a_rerun_begins_with_the_earlier_state(node):
         assert await chat.ask_with_crash() == ["begun", "Done"]
 
 
-@in_loop
 async def test_a_rerun_does_not_execute_code_again(node):
     runs = []
 
@@ -307,7 +292,6 @@ async def test_a_rerun_does_not_execute_code_again(node):
         assert await chat.ask_with_crash() == ["So", "Two"] and runs == ["1+1"]
 
 
-@in_loop
 async def test_a_rerun_continues_within_a_workflow_that_is_a_tool(node):
     flow = Workflow(name="flow", edges=[(START, agent("A", name="a"), agent(STALL, "B", name="b"))])
     async with chat_with(node, agent(call("flow", request="x"), "Done", tools=[flow])) as chat:
@@ -316,7 +300,6 @@ async def test_a_rerun_continues_within_a_workflow_that_is_a_tool(node):
         assert texts(await chat.session()) == ["Go", "call", "A", "B", "result", "Done"]
 
 
-@in_loop
 async def test_new_work_sees_the_state_of_a_parallel_branch(node):
     def add(tool_context):
         tool_context.state["sum"] = tool_context.state.get("sum", 0) + 1
@@ -332,7 +315,6 @@ async def test_new_work_sees_the_state_of_a_parallel_branch(node):
         assert await chat.ask_with_crash() == ["A", "B"] and (await chat.session()).state == {"sum": 6}
 
 
-@in_loop
 async def test_a_reply_of_release_0_7_continues(node):
     root = SequentialAgent(name="root", sub_agents=[agent(name="a"), agent("Two", name="b")])
     async with chat_with(node, root) as chat:
@@ -343,7 +325,6 @@ async def test_a_reply_of_release_0_7_continues(node):
         assert await chat.job(reply, "Go") == ["One\n\nTwo"] and texts(await chat.session()) == ["Go", "One", "Two"]
 
 
-@in_loop
 async def test_the_manual_with_its_token_rules(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Google ADK")[1].split("\n## ")[0]
     token = token_for(closed, re.findall(r"`((?:sessions|leases|kv)/\S+)`", section) + queue_rules())
@@ -363,7 +344,6 @@ async def test_the_manual_with_its_token_rules(closed):
             assert await example["on_click"](*click) is None and paid == [5]
 
 
-@in_loop
 async def test_a_subclass_gets_the_session_and_may_change_what_the_model_sees(node):
     class Redacting(RaftdSessionService):
         async def append_event(self, session, new):
@@ -387,7 +367,6 @@ async def test_a_subclass_gets_the_session_and_may_change_what_the_model_sees(no
         assert seen == [("acme", count) for count in range(3)]
 
 
-@in_loop
 async def test_a_tool_may_append_through_the_held_service(node):
     async def note(tool_context):
         await held.append_event(tool_context.session, Event(author="system", state={"step": 1}))

@@ -7,7 +7,6 @@ from raftd.google_adk._recorder import Recorder
 from raftd.google_adk._replay import ABORTED
 from replies import LONG, status_of
 
-from .adk import in_loop
 from .generated_adk import call
 from .test_adk_replies import activity, agent, chat_with, payments, response, words
 
@@ -15,7 +14,6 @@ pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore:.*
 
 
 @pytest.mark.parametrize(("options", "expected"), [({}, []), ({"show_result": "if_empty"}, ['{"note":', '"fraud"}'])])
-@in_loop
 async def test_a_record_is_private_by_default(node, options, expected):
     def escalate(tool_context):
         tool_context.actions.skip_summarization = True
@@ -26,7 +24,6 @@ async def test_a_record_is_private_by_default(node, options, expected):
 
 
 @pytest.mark.parametrize("is_confirmed", [None, False, True])
-@in_loop
 async def test_only_a_confirmed_call_may_have_run(node, is_confirmed, monkeypatch):
     """The run is stopped before the tool, which is also where ADK asks for the confirmation."""
 

@@ -10,12 +10,11 @@ from google.adk.sessions import BufferedSessionService
 from raftd import AsyncClient, LeaseHeld, LeaseLost
 from raftd.google_adk import RaftdSessionService
 
-from .adk import CHAT, USER, ask, event, in_loop, services, texts, turns
+from .adk import CHAT, USER, ask, event, services, texts, turns
 from .harness import killing_leaders
 
 
 @pytest.mark.ci
-@in_loop
 async def test_another_worker_continues_the_conversation_with_its_state(node):
     async with services(node.url) as (first, second, _):
         await ask(first, "one")
@@ -27,7 +26,6 @@ async def test_another_worker_continues_the_conversation_with_its_state(node):
 
 
 @pytest.mark.filterwarnings("ignore:.*EXPERIMENTAL")
-@in_loop
 async def test_it_works_behind_the_buffered_service(node):
     async with services(node.url) as (first, second, _):
         buffered = BufferedSessionService(first)
@@ -37,7 +35,6 @@ async def test_it_works_behind_the_buffered_service(node):
         assert texts(await second.get_session(**CHAT)) == turns("one", "two")
 
 
-@in_loop
 async def test_without_a_lease_an_overtaken_run_fails(node):
     async with services(node.url) as (first, second, _):
         with pytest.raises(StaleSessionError):
@@ -45,7 +42,6 @@ async def test_without_a_lease_an_overtaken_run_fails(node):
 
 
 @pytest.mark.ci
-@in_loop
 async def test_exclusive_runs_take_turns(node):
     order = []
 
@@ -59,7 +55,6 @@ async def test_exclusive_runs_take_turns(node):
         assert texts(await first.get_session(**CHAT)) == turns(*order)
 
 
-@in_loop
 async def test_exclusive_holds_only_its_session_and_does_not_create_it(node):
     async with services(node.url) as (first, second, log), first.exclusive(**CHAT, owner="first") as held:
         assert (held.lease.name, first.lease) == (log.name, None)
@@ -71,7 +66,6 @@ async def test_exclusive_holds_only_its_session_and_does_not_create_it(node):
             pass
 
 
-@in_loop
 async def test_a_run_that_has_lost_its_lease_stores_nothing_more(node):
     async with services(node.url) as (first, second, _), AsyncClient(node.url) as client:
         with pytest.raises(LeaseLost):
@@ -81,7 +75,6 @@ async def test_a_run_that_has_lost_its_lease_stores_nothing_more(node):
         assert texts(await second.get_session(**CHAT)) == turns("one")[:3]
 
 
-@in_loop
 async def test_each_kind_of_write_depends_on_the_lease(node):
     claims = {}
     async with AsyncClient(node.url) as client:
@@ -98,7 +91,6 @@ async def test_each_kind_of_write_depends_on_the_lease(node):
         assert (await service.list_sessions(**USER)).sessions == [session]
 
 
-@in_loop
 async def test_holding_a_session_renews_its_ttl(node):
     async with services(node.url, ttl=10) as (first, second, _):
         session = await first.create_session(**CHAT)
@@ -109,7 +101,6 @@ async def test_holding_a_session_renews_its_ttl(node):
             await held.append_event(session, event("still there"))
 
 
-@in_loop
 async def test_a_held_session_that_vanishes_is_not_started_again(node):
     async with services(node.url) as (first, second, log), first.exclusive(**CHAT) as held:
         with pytest.raises(SessionNotFoundError):
@@ -119,7 +110,6 @@ async def test_a_held_session_that_vanishes_is_not_started_again(node):
         assert await log.info() is None
 
 
-@in_loop
 async def test_runs_do_not_notice_that_leaders_are_killed(cluster, urls, random):
     async def converse(service, session_id, killed):
         asked = []

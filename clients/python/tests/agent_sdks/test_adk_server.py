@@ -10,7 +10,7 @@ from raftd import Client, InvalidRequest
 from raftd.google_adk import memory_service_from_uri, service_from_uri
 from testbed import manual
 
-from .adk import CHAT, event, in_loop, services
+from .adk import CHAT, event, services
 
 MANUAL = REPOSITORY / "docs/reference/clients.md"
 AGENT = """
@@ -73,7 +73,6 @@ def test_the_memory_service_rejects_a_ttl():
         memory_service_from_uri("raftd://127.0.0.1:1?ttl=60")
 
 
-@in_loop
 async def test_a_write_that_is_too_large_says_what_to_do(node):
     large = "x" * 1_100_000
     async with services(node.url) as (service, _, _):

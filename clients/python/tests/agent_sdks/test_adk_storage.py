@@ -17,7 +17,7 @@ from google.genai.types import Part
 from raftd import InvalidRequest, Unavailable
 from servers import Response, forward, serving
 
-from .adk import CHAT, USER, event, in_loop, services, texts
+from .adk import CHAT, USER, event, services, texts
 
 DEEP = reduce(lambda inner, _: [inner], range(100), [])
 
@@ -35,7 +35,6 @@ def losing_responses(node):
         yield url, faults
 
 
-@in_loop
 async def test_unusual_values_come_back_equal(node, random):
     values = {"surrogate": "a\ud800", "nul": "\0", "large": 10**40, "deep": DEEP, "wrapper": {"$json": "1"}}
     state = {scope + name: value for scope in ("", "user:", "app:") for name, value in values.items()}
@@ -52,7 +51,6 @@ async def test_unusual_values_come_back_equal(node, random):
 
 
 @pytest.mark.parametrize(("other", "stored"), [(len, repr(len)), (b"\xff", "/w==")], ids=["function", "bytes"])
-@in_loop
 async def test_numbers_stay_beside_a_value_that_adk_replaces(node, other, stored):
     def state(other):
         return {name: {"numbers": [nan, inf, -inf], "other": other} for name in ("own", "app:a", "user:a")}
@@ -65,7 +63,6 @@ async def test_numbers_stay_beside_a_value_that_adk_replaces(node, other, stored
             await first.append_event(session, event("a", **state(other)))
 
 
-@in_loop
 async def test_a_long_session_keeps_the_order_of_appending(node):
     events = [event(str(number)).model_copy(update={"timestamp": 5000.0 - number}) for number in range(2100)]
     async with services(node.url) as (first, second, _):
@@ -77,7 +74,6 @@ async def test_a_long_session_keeps_the_order_of_appending(node):
         assert recent.events == events[-1001:]
 
 
-@in_loop
 async def test_a_rejected_batch_changes_neither_the_store_nor_the_session(node):
     too_many = event("b", **{f"user:{number}": 1 for number in range(129)})
     async with services(node.url) as (first, second, _):
@@ -88,7 +84,6 @@ async def test_a_rejected_batch_changes_neither_the_store_nor_the_session(node):
         assert await second.get_session(**CHAT) == session
 
 
-@in_loop
 async def test_of_two_writers_with_the_same_history_one_is_stale_and_writes_no_keys(node):
     async with services(node.url) as (first, second, _):
         sessions = {first: await first.create_session(**CHAT), second: await second.get_session(**CHAT)}
@@ -98,7 +93,6 @@ async def test_of_two_writers_with_the_same_history_one_is_stale_and_writes_no_k
         assert len(await first.get_user_state(**USER)) == 1
 
 
-@in_loop
 async def test_concurrent_appends_to_one_session_object_are_stored_in_order(node):
     async with services(node.url) as (first, second, _):
         session = await first.create_session(**CHAT)
@@ -106,7 +100,6 @@ async def test_concurrent_appends_to_one_session_object_are_stored_in_order(node
         assert texts(await second.get_session(**CHAT)) == list(ascii_lowercase)
 
 
-@in_loop
 async def test_a_change_of_the_ttl_does_not_make_a_session_stale(node):
     async with services(node.url) as (first, second, log):
         session = await first.create_session(**CHAT)
@@ -115,7 +108,6 @@ async def test_a_change_of_the_ttl_does_not_make_a_session_stale(node):
         assert await second.get_session(**CHAT) == session
 
 
-@in_loop
 async def test_a_serialized_session_can_append_unless_it_is_stale(node):
     async with services(node.url) as (first, second, _):
         session = await first.create_session(**CHAT)
@@ -128,7 +120,6 @@ async def test_a_serialized_session_can_append_unless_it_is_stale(node):
         assert await first.get_session(**CHAT) == session
 
 
-@in_loop
 async def test_a_write_to_an_expired_session_fails_and_shared_state_stays(node):
     async with services(node.url, ttl=5) as (first, _, log):
         session = await first.create_session(**CHAT, state={"user:name": "Ada"})
@@ -140,7 +131,6 @@ async def test_a_write_to_an_expired_session_fails_and_shared_state_stays(node):
         assert await first.get_user_state(**USER) == {"name": "Ada"}
 
 
-@in_loop
 async def test_a_session_that_was_recreated_rejects_the_old_object(node):
     async with services(node.url) as (first, second, _):
         session = await first.create_session(**CHAT)
@@ -151,7 +141,6 @@ async def test_a_session_that_was_recreated_rejects_the_old_object(node):
 
 
 @pytest.mark.parametrize("retry", ["alone", "in a larger batch", "by another worker", "after a partial read"])
-@in_loop
 async def test_an_event_whose_response_was_lost_is_stored_once(node, retry):
     lost, following = event("lost", count=1), event("following")
     with losing_responses(node) as (url, faults):
@@ -172,7 +161,6 @@ async def test_an_event_whose_response_was_lost_is_stored_once(node, retry):
     assert session.state == stored.state == {"count": 1}
 
 
-@in_loop
 async def test_a_stored_event_does_not_apply_its_state_again(node):
     old = event("old", count=1, **{"user:count": 1})
     async with services(node.url) as (first, second, _):
@@ -183,7 +171,6 @@ async def test_a_stored_event_does_not_apply_its_state_again(node):
         assert (texts(session), session.state) == (["old", "new"], {"count": 2, "user:count": 2})
 
 
-@in_loop
 async def test_another_event_with_a_stored_id_is_an_error(node):
     async with services(node.url) as (first, _, _):
         session = await first.create_session(**CHAT)

@@ -6,11 +6,11 @@ from types import SimpleNamespace
 import pytest
 from servers import forward, serving
 from testbed.archive import wait_archived
-from testbed.cluster import Cluster
 from testbed.forked_conversations import send
 
-from . import test_adk_agreement, test_claude, test_openai, test_openai_wrappers
+from . import harness, test_adk_agreement, test_claude, test_openai, test_openai_wrappers
 
+client = harness.client
 chat = test_openai.chat
 test_claude_conformance = test_claude.test_conformance
 test_adk_operations = test_adk_agreement.test_it_agrees_with_sqlite
@@ -20,11 +20,8 @@ test_openai_compaction = test_openai_wrappers.test_a_partial_compaction_agrees_w
 
 
 @pytest.fixture(scope="module")
-def archiving(programs, tmp_path_factory):
-    flags = ["--archive-after=0", "--election-timeout-min=4000", "--election-timeout-max=4500"]
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("archiving"), flags, count=1) as cluster:
-        cluster.start()
-        yield cluster.nodes[0]
+def archiving(shared_node):
+    return shared_node("--archive-after=0", "--election-timeout-min=4000", "--election-timeout-max=4500")
 
 
 @pytest.fixture

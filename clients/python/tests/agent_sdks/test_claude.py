@@ -15,8 +15,11 @@ from testbed.proxy import HTTPProxy
 from transcripts import hard_values
 from virtual import hastened
 
+from . import harness
 from .claude_api import count_answers, mock_api
-from .harness import killing_leaders, revoke, with_client
+from .harness import killing_leaders, revoke
+
+client = harness.client
 
 
 @pytest.fixture
@@ -37,12 +40,10 @@ async def summary(store, key):
 
 
 @pytest.mark.ci
-@with_client
 async def test_conformance(client):
     await run_session_store_conformance(lambda: RaftdSessionStore(client, prefix=f"{uuid4()}/"))
 
 
-@with_client
 async def test_conformance_while_leaders_are_killed(client, cluster, random):
     async with client.lease("conformance", ttl=600) as lease, killing_leaders(cluster, random) as killed:
         while len(killed) < 4:
@@ -52,7 +53,6 @@ async def test_conformance_while_leaders_are_killed(client, cluster, random):
             )
 
 
-@with_client
 async def test_writers_store_each_entry_once_while_leaders_are_killed(client, cluster, random, key):
     async def write(writer):
         store, number = RaftdSessionStore(client), 0
@@ -91,7 +91,6 @@ def test_a_retried_batch_is_stored_once_even_without_uuids(node, key, size, stag
         asyncio.run(main())
 
 
-@with_client
 async def test_a_cancelled_append_can_be_retried(client, key, random):
     store, expected = RaftdSessionStore(client), []
     for number in range(50):
@@ -106,14 +105,12 @@ async def test_a_cancelled_append_can_be_retried(client, key, random):
     assert await store.load(key) == expected
 
 
-@with_client
 async def test_concurrent_appends_keep_their_order(client, key):
     store, entries = RaftdSessionStore(client), [entry(number) for number in range(30)]
     await asyncio.gather(*(store.append(key, [each]) for each in entries))
     assert await store.load(key) == entries
 
 
-@with_client
 async def test_hard_values_come_back_equal_from_one_batch(client, key):
     entries = [entry(name, value=value) for name, value in hard_values().items()]
     entries += [entry("\ud83d", customTitle="cut \ud83d\0"), entry("u" * 513), entry(""), {"type": "x", "uuid": 7}]
@@ -123,7 +120,6 @@ async def test_hard_values_come_back_equal_from_one_batch(client, key):
     assert (await summary(RaftdSessionStore(client), key))["custom_title"] == "cut \ud83d\0"
 
 
-@with_client
 async def test_50_000_entries(client, key):
     entries = [entry(uuid4(), message={"content": f"turn {number}"}) for number in range(50_000)]
     await RaftdSessionStore(client).append(key, entries[:-1])
@@ -133,7 +129,6 @@ async def test_50_000_entries(client, key):
 
 
 @pytest.mark.parametrize("before", [0, 2, 1500])
-@with_client
 async def test_an_entry_over_the_limit_fails_its_whole_batch(client, key, before):
     store = RaftdSessionStore(client)
     with pytest.raises(InvalidRequest, match="max-append-size"):
@@ -141,7 +136,6 @@ async def test_an_entry_over_the_limit_fails_its_whole_batch(client, key, before
     assert await store.load(key) is None
 
 
-@with_client
 async def test_a_missing_summary_is_rebuilt(client, key):
     store, log = RaftdSessionStore(client), log_of(client, key)
     await store.append(key, [entry(0, customTitle="Trip")])
@@ -154,7 +148,6 @@ async def test_a_missing_summary_is_rebuilt(client, key):
     assert await summary(store, key) is None and len(await store.load(key)) == 4
 
 
-@with_client
 async def test_ids_with_slashes_stay_apart(client):
     store = RaftdSessionStore(client, prefix=f"{uuid4()}/")
     keys = [{"project_key": "a", "session_id": name} for name in ("b", "b/c", "b%2Fc", "")]
@@ -170,7 +163,6 @@ async def test_ids_with_slashes_stay_apart(client):
 
 
 @pytest.mark.parametrize("is_recreated", [False, True])
-@with_client
 async def test_a_vanished_transcript_is_not_continued(client, key, is_recreated):
     store, other = RaftdSessionStore(client), RaftdSessionStore(client)
     await other.append(key, [entry(0)])
@@ -185,7 +177,6 @@ async def test_a_vanished_transcript_is_not_continued(client, key, is_recreated)
     await store.append(key, [entry(2)])
 
 
-@with_client
 async def test_a_vanished_conversation_gets_no_new_subagent(client, key):
     store = RaftdSessionStore(client)
     await store.append(key, [entry(0)])
@@ -196,7 +187,6 @@ async def test_a_vanished_conversation_gets_no_new_subagent(client, key):
     assert await store.list_subkeys(key) == []
 
 
-@with_client
 async def test_the_lease_fences_subagents_and_deletion(client, cluster, key):
     store, subagent = RaftdSessionStore(client, ttl=600), key | {"subpath": "subagents/a"}
     for stale in (lambda held: held.append(subagent, [entry(1)]), lambda held: held.delete(key)):
@@ -219,7 +209,6 @@ async def ask(store, key):
 
 
 @pytest.mark.ci
-@with_client
 async def test_the_sdk_resumes_lists_and_forks(client, key, claude_home):
     key["project_key"], prefix = sdk.project_key_for_directory(), f"{uuid4()}/"
 
@@ -234,7 +223,6 @@ async def test_the_sdk_resumes_lists_and_forks(client, key, claude_home):
     assert sorted(each.summary for each in await sdk.list_sessions_from_store(store)) == ["Fork", "Plan a trip"]
 
 
-@with_client
 async def test_a_lost_lease_stops_a_run_although_the_sdk_ignores_the_failed_write(client, cluster, key, claude_home):
     key["project_key"], store = sdk.project_key_for_directory(), RaftdSessionStore(client)
     with pytest.raises(LeaseLost):
@@ -248,7 +236,6 @@ async def test_a_lost_lease_stops_a_run_although_the_sdk_ignores_the_failed_writ
     assert await store.list_sessions(key["project_key"]) == []
 
 
-@with_client
 async def test_a_lost_lease_ends_the_agent_process(client, cluster, key, claude_home):
     async def work_for_ever(_):
         revoke(held.lease, cluster)

@@ -10,8 +10,10 @@ import pytest
 from raftd import Conflict
 from raftd.claude_agent import RaftdSessionStore
 
+from . import harness
 from .claude_api import count_answers, mock_api
-from .harness import with_client
+
+client = harness.client
 
 
 def new_key():
@@ -79,12 +81,10 @@ async def check_drawn_runs(client, seed):
 
 
 @pytest.mark.ci
-@with_client
 async def test_the_sdk_reads_each_entry_that_was_accepted(client, seed):
     assert sum([await check_drawn_runs(client, seed + each) for each in range(int(os.environ.get("RAFTD_SEEDS", 30)))])
 
 
-@with_client
 async def test_two_runs_in_one_task_conflict_until_the_loser_loads_again(client):
     store, key = RaftdSessionStore(client), new_key()
     await store.append(key, turn([], "first"))
@@ -96,7 +96,6 @@ async def test_two_runs_in_one_task_conflict_until_the_loser_loads_again(client)
     assert (await texts(client, key))[::2] == ["ask first", "ask winner", "ask again"]
 
 
-@with_client
 async def test_an_import_keeps_the_branches_of_its_transcript(client):
     store, key = RaftdSessionStore(client), new_key()
     first = turn([], "first")
@@ -106,7 +105,6 @@ async def test_an_import_keeps_the_branches_of_its_transcript(client):
 
 
 @pytest.mark.extended
-@with_client
 async def test_the_cli_loses_no_turn_and_can_resume_at_an_earlier_message(client, claude_home):
     store, key, both_loaded = RaftdSessionStore(client), new_key(), asyncio.Barrier(2)
 

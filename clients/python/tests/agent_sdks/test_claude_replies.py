@@ -16,10 +16,11 @@ from raftd.claude_agent import RaftdSessionStore, stream_reply
 from raftd.claude_agent._transcript import public_items
 from replies import LONG, crash, shown, status_of, until_text
 
+from . import harness
 from .claude_api import OVERLOADED, count_answers, mock_api
 from .generated_claude import RESUME, ClaudeChat, Plan
-from .harness import with_client
 
+client = harness.client
 pytestmark = pytest.mark.usefixtures("claude_home")
 
 
@@ -71,7 +72,6 @@ def hook(event, output):
 
 
 @pytest.mark.parametrize("ending", ["plain", "structured"])
-@with_client
 async def test_a_rerun_shows_a_stored_turn_without_the_cli(client, ending):
     agent = Agent(client, ["plain"], ending=ending)
 
@@ -95,7 +95,6 @@ async def test_a_rerun_shows_a_stored_turn_without_the_cli(client, ending):
 
 
 @pytest.mark.parametrize("step", ["before plain_0_0", "All"])
-@with_client
 async def test_a_reply_that_release_0_7_has_interrupted_continues(client, step):
     agent = Agent(client, ["plain"])
     agent.plan.passes_question = True
@@ -119,7 +118,6 @@ async def test_a_reply_that_release_0_7_has_interrupted_continues(client, step):
     assert agent.world.tools == ["plain_0_0"] and [role for role, _ in await agent.history()].count("user") == 1
 
 
-@with_client
 async def test_a_first_turn_ignores_and_keeps_a_file_of_another_program(client, claude_home):
     agent = Agent(client)
     await agent.run_alone(GREETING)
@@ -133,7 +131,6 @@ def files_with(text, folder):
 
 
 @pytest.mark.parametrize("fault", [None, "stop", "kill"])
-@with_client
 async def test_a_first_turn_leaves_nothing_on_the_worker(client, claude_home, fault):
     agent = Agent(client, ["subagent"])
     if fault is None:
@@ -151,13 +148,11 @@ async def test_a_first_turn_leaves_nothing_on_the_worker(client, claude_home, fa
     assert not files_with(f'"{QUESTION}"', claude_home) + files_with("secret", claude_home)
 
 
-@with_client
 async def test_a_structured_output_is_not_shown_after_a_text(client):
     agent = Agent(client, ["plain"], ending="structured")
     assert (await agent.ask(QUESTION))[0] == ["Round 0."] and agent.result.structured_output == {"done": True}
 
 
-@with_client
 async def test_a_structured_output_is_private_by_default(client):
     agent = Agent(client, ending="structured")
     reply = await agent.start(QUESTION, False)
@@ -166,7 +161,6 @@ async def test_a_structured_output_is_private_by_default(client):
     assert result.structured_output == {"done": True} and (await reply.read()).text == ""
 
 
-@with_client
 async def test_a_stop_keeps_the_results_and_text_that_readers_have_seen(client):
     agent = Agent(client, ["plain"])
     reply, job = await agent.stalled("All")
@@ -176,7 +170,6 @@ async def test_a_stop_keeps_the_results_and_text_that_readers_have_seen(client):
     assert [agent.world.prompts[-1].count(each) for each in ("Round 0.", "result of plain_0_0", "'All'")] == [1, 1, 1]
 
 
-@with_client
 async def test_a_rerun_ends_where_a_hook_ends_the_turn(client):
     agent = Agent(client, ["plain"], ["plain"], hooks=hook("PostToolUse", {"continue_": False}))
     reply, job = await agent.stalled("before plain_0_0")
@@ -184,7 +177,6 @@ async def test_a_rerun_ends_where_a_hook_ends_the_turn(client):
     assert (await agent.finish(reply))[0] == ["Round 0."] and agent.world.tools == ["plain_0_0"]
 
 
-@with_client
 async def test_a_rerun_gives_a_structured_answer_once(client):
     async def stall(*_):
         await agent.world.step("hook")
@@ -199,7 +191,6 @@ async def test_a_rerun_gives_a_structured_answer_once(client):
 
 
 @pytest.mark.parametrize("is_in_start", [True, False])
-@with_client
 async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_start):
     agent = Agent(client, ["deferred"])
     agent.plan.passes_question = True
@@ -215,7 +206,6 @@ async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_
         await agent.ask(RESUME)
 
 
-@with_client
 async def test_the_manual_decides_a_deferred_call_once(client):
     def options_for(decisions):
         assert decisions == {call: True}
@@ -234,7 +224,6 @@ async def test_the_manual_decides_a_deferred_call_once(client):
     assert await example["on_click"](*click) is None and agent.world.tools == ["deferred_0_0"]
 
 
-@with_client
 async def test_a_rerun_shows_a_subagent_once_and_gives_it_its_results(client):
     agent = Agent(client, ["subagent"])
     reply, job = await agent.stalled(report := "secret within_subagent_0_0")
@@ -246,7 +235,6 @@ async def test_a_rerun_shows_a_subagent_once_and_gives_it_its_results(client):
 
 
 @pytest.mark.parametrize("fault", ["crash", "stop"])
-@with_client
 async def test_the_model_is_told_of_a_lost_background_subagent(client, fault):
     agent = Agent(client, ["background"], wait_for_background_agents=True)
     reply, job = await agent.stalled("secret within_background_0_0")
@@ -263,7 +251,6 @@ async def test_the_model_is_told_of_a_lost_background_subagent(client, fault):
     assert "result of" not in str(await agent.history())
 
 
-@with_client
 async def test_turns_without_an_answer_leave_the_chat_usable(client):
     agent = Agent(client, ["plain"], ["plain"], hooks=hook("UserPromptSubmit", {"decision": "block", "reason": "no"}))
     assert await agent.ask(GREETING) == ([], []) and not await agent.replies().pending()
@@ -277,7 +264,6 @@ async def test_turns_without_an_answer_leave_the_chat_usable(client):
 
 
 @pytest.mark.extended
-@with_client
 async def test_an_outage_of_the_api_is_retried_by_the_queue_and_by_an_operator(client, monkeypatch):
     async def model(request):
         return [OVERLOADED] if is_down and "result of" in str(request) else await healthy(request)
@@ -302,7 +288,6 @@ async def test_an_outage_of_the_api_is_retried_by_the_queue_and_by_an_operator(c
     assert said == [QUESTION, "Round 0.", "All done."] and not await agent.replies().pending()
 
 
-@with_client
 async def test_no_tool_runs_if_its_call_cannot_be_stored(client, monkeypatch):
     async def append(store, key, entries, append=RaftdSessionStore.append):
         if "plain_0_0" in str(entries):
@@ -316,7 +301,6 @@ async def test_no_tool_runs_if_its_call_cannot_be_stored(client, monkeypatch):
     assert not agent.world.tools
 
 
-@with_client
 async def test_start_takes_only_what_the_model_accepts(client):
     agent = Agent(client)
     message = {"role": "user", "content": [{"type": "text", "text": GREETING}]}
@@ -329,7 +313,6 @@ async def test_start_takes_only_what_the_model_accepts(client):
     assert await agent.finish(reply) == (["Noted."], []) and agent.world.prompts[-1].count(GREETING) == 4
 
 
-@with_client
 async def test_options_that_name_another_session_or_store_are_rejected(client):
     for name, value in dict(resume="other", session_id="other", session_store=claude.InMemorySessionStore()).items():
         with pytest.raises(ValueError, match=f"options.{name}"):
@@ -342,36 +325,32 @@ def test_a_citation_does_not_split_a_message():
     assert public_items(entries, {}) == ["It is cold."]
 
 
-def test_the_manual_with_its_token_rules_and_deletion(closed):
+async def test_the_manual_with_its_token_rules_and_deletion(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Claude Agent SDK")[1].split("\n## ")[0]
     key = {"project_key": claude.project_key_for_directory(), "session_id": str(uuid4())}
     rules = [each.replace("PROJECT", key["project_key"]) for each in re.findall(r"`(\w+/\S+\*)`", section)]
     token = closed.token("create", f"t{uuid4().hex}", *(f"--write={rule}" for rule in rules + queue_rules()))
     example = framework_example("raftd.claude_agent")
 
-    async def main():
-        client = AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
-        async with client, mock_api(count_answers) as env:
-            store = RaftdSessionStore(client)
-            user, replies = store.user(key["project_key"]), store.replies(key)
-            queue, options = client.queue("chat"), claude.ClaudeAgentOptions(env=env, tools=[])
-            assert rules == user.token_rules
-            for delete in (lambda: store.delete(key), user.delete):
-                await example["ask"](queue, store, key, "r1", GREETING)
-                async with working(example["work"](queue, store, lambda _: options)):
-                    await shown(replies.reply("r1"))
-                assert (await replies.reply("r1").read()).text == "I remember 0 answers."
-                await example["ask"](queue, store, key, "r2", FOLLOW_UP)
-                assert (await replies.current_reply()).id == "r2" and await replies.reply("r2").stop()
-                assert len((await user.conversations()).conversations) == 1 and await store.list_subkeys(key) == []
-                await delete()
-                assert await client.delete_sessions(user._layout.logs) == 0
-
-    asyncio.run(main())
+    client = AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
+    async with client, mock_api(count_answers) as env:
+        store = RaftdSessionStore(client)
+        user, replies = store.user(key["project_key"]), store.replies(key)
+        queue, options = client.queue("chat"), claude.ClaudeAgentOptions(env=env, tools=[])
+        assert rules == user.token_rules
+        for delete in (lambda: store.delete(key), user.delete):
+            await example["ask"](queue, store, key, "r1", GREETING)
+            async with working(example["work"](queue, store, lambda _: options)):
+                await shown(replies.reply("r1"))
+            assert (await replies.reply("r1").read()).text == "I remember 0 answers."
+            await example["ask"](queue, store, key, "r2", FOLLOW_UP)
+            assert (await replies.current_reply()).id == "r2" and await replies.reply("r2").stop()
+            assert len((await user.conversations()).conversations) == 1 and await store.list_subkeys(key) == []
+            await delete()
+            assert await client.delete_sessions(user._layout.logs) == 0
 
 
 @pytest.mark.parametrize("is_stream", [False, True])
-@with_client
 async def test_a_prompt_may_be_empty_or_a_stream(client, is_stream):
     async def stream():
         yield {"type": "user", "message": {"role": "user", "content": [{"type": "text", "text": "Hi"}]}}
@@ -384,7 +363,6 @@ async def test_a_prompt_may_be_empty_or_a_stream(client, is_stream):
     assert (await reply.read()).text == "I remember 0 answers."
 
 
-@with_client
 async def test_a_session_continues_in_another_directory(client):
     agent = Agent(client, ["subagent"])
     agent.plan.moves = True

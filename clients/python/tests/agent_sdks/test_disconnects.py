@@ -16,7 +16,10 @@ from starlette.middleware.base import BaseHTTPMiddleware
 from starlette.responses import StreamingResponse
 from starlette.routing import Route
 
-from .harness import with_client
+from . import harness
+
+client = harness.client
+
 
 ADAPTERS = {
     "openai": lambda client, id, **terms: RaftdSession(client, id).exclusive(**terms),
@@ -48,7 +51,6 @@ async def served(app):
 
 @pytest.mark.parametrize("moment", ["while the run waits", "while the stream is suspended"])
 @pytest.mark.parametrize("adapter", ADAPTERS)
-@with_client
 async def test_the_next_run_begins_after_a_disconnect(client, adapter, moment):
     chat, bodies = str(uuid4()), []
     is_suspended = moment == "while the stream is suspended"

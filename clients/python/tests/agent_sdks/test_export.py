@@ -19,9 +19,10 @@ from testbed import manual
 from testbed.cluster import Cluster
 from testbed.programs import REPOSITORY
 
+from . import harness
 from .adk import event
-from .harness import with_client
 
+client = harness.client
 PAGE = REPOSITORY / "docs/operations/export.md"
 MOVING = REPOSITORY / "docs/operations/moving.md"
 _, RECOVER, _ = manual.blocks(PAGE)
@@ -62,7 +63,6 @@ def prompt(text):
     return {"type": "user", "uuid": str(uuid4()), "timestamp": "2026-01-02T03:04:05.678Z", "message": message}
 
 
-@with_client
 async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
     key = {"project_key": "PROJECT", "session_id": "SESSION"}
     keys = [key, key | {"subpath": "subagents/agent-a"}]
@@ -109,7 +109,6 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
     await service.append_event(await service.get_session(**user, session_id="SESSION"), event("Again"))
 
 
-@with_client
 async def test_an_export_is_queried(client, shell, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name, turns in {"eve/b é": 3, "eve/c": 2, "eve/a": 1}.items():
@@ -119,7 +118,6 @@ async def test_an_export_is_queried(client, shell, tmp_path, monkeypatch):
     assert [row[1:3] for row in duckdb.sql(query).fetchall()] == [(6, 3), (4, 2), (2, 1)]
 
 
-@with_client
 async def test_local_transcripts_are_migrated_as_the_sdk_stores_them(client, shell, tmp_path, monkeypatch):
     monkeypatch.setenv("CLAUDE_CONFIG_DIR", str(tmp_path / ".claude"))
     project = claude.project_key_for_directory(tmp_path)

@@ -17,7 +17,7 @@ from raftd.google_adk import RaftdArtifactService
 from raftd.langgraph import RaftdSaver, RaftdStore, stream_reply, thread_replies
 from replies import LONG
 
-from .adk import CHAT, in_loop
+from .adk import CHAT
 from .file_subjects import FLAGS, LARGE, VALUE_LIMIT, heaps, upload_keys
 from .test_adk_replies import agent, call, chat_with
 from .test_users import token_for
@@ -72,7 +72,6 @@ class SlowTool:
 @pytest.mark.parametrize("value", [{"data": b"old"}, {"data": LARGE}, None], ids=["small", "large", "delete"])
 @pytest.mark.parametrize("holds_store", [False, True])
 @pytest.mark.ci
-@in_loop
 async def test_a_stopped_tool_changes_no_item(started_node, holds_store, value):
     async with AsyncClient(started_node(*FLAGS).url, timeout=50) as client:
         store = RaftdStore(client)
@@ -84,17 +83,14 @@ async def test_a_stopped_tool_changes_no_item(started_node, holds_store, value):
         assert await heaps(client) == await upload_keys(client) == []
 
 
-@in_loop
-async def test_a_stopped_tool_may_still_read(node):
-    async with AsyncClient(node.url, timeout=50) as client:
-        store, folder = RaftdStore(client), (uuid4().hex,)
-        await store.aput(folder, "report", {}, ttl=10)
-        tool = SlowTool(lambda: [store.get(folder, "report").key, len(store.search(folder))])
-        await job(client, tool.node, store, tool.has_begun)
-        assert await tool.finish() == ["report", 1]
+async def test_a_stopped_tool_may_still_read(client):
+    store, folder = RaftdStore(client), (uuid4().hex,)
+    await store.aput(folder, "report", {}, ttl=10)
+    tool = SlowTool(lambda: [store.get(folder, "report").key, len(store.search(folder))])
+    await job(client, tool.node, store, tool.has_begun)
+    assert await tool.finish() == ["report", 1]
 
 
-@in_loop
 async def test_a_store_that_cannot_use_the_lease_is_not_fenced(node, started_node):
     url = started_node().url
     async with AsyncClient(node.url, timeout=50) as client, AsyncClient(url, timeout=50) as own:
@@ -103,7 +99,6 @@ async def test_a_store_that_cannot_use_the_lease_is_not_fenced(node, started_nod
         assert await tool.finish() is None
 
 
-@in_loop
 async def test_a_lease_of_another_cluster_does_not_fail_a_write(node, started_node):
     async def work(_):
         await store.aput(folder, "report", {})
@@ -114,7 +109,6 @@ async def test_a_lease_of_another_cluster_does_not_fail_a_write(node, started_no
         assert await store.aget(folder, "report")
 
 
-@in_loop
 async def test_a_lease_from_another_address_of_the_cluster_fences_the_run(urls):
     async with AsyncClient(urls[0], timeout=50) as client, AsyncClient(urls[1], timeout=50) as holder:
         tool = SlowTool(lambda: RaftdStore(client).put((uuid4().hex,), "report", {}))
@@ -123,8 +117,7 @@ async def test_a_lease_from_another_address_of_the_cluster_fences_the_run(urls):
 
 
 @pytest.mark.ci
-@in_loop
-async def test_the_background_work_of_a_finished_run_is_stored(node):
+async def test_the_background_work_of_a_finished_run_is_stored(client):
     async def reflect():
         await has_finished.wait()
         await get_store().aput(folder, "memory", {})
@@ -133,14 +126,12 @@ async def test_the_background_work_of_a_finished_run_is_stored(node):
         tasks.append(asyncio.create_task(reflect()))
 
     tasks, has_finished, folder = [], asyncio.Event(), (uuid4().hex,)
-    async with AsyncClient(node.url, timeout=50) as client:
-        await job(client, work, store := RaftdStore(client))
-        has_finished.set()
-        await asyncio.gather(*tasks)
-        assert await store.aget(folder, "memory")
+    await job(client, work, store := RaftdStore(client))
+    has_finished.set()
+    await asyncio.gather(*tasks)
+    assert await store.aget(folder, "memory")
 
 
-@in_loop
 async def test_a_lease_does_not_turn_an_item_into_a_file(started_node):
     async def is_file(size):
         await RaftdStore(client).aput(FOLDER, "report", {"data": bytes(size)})
@@ -160,7 +151,6 @@ async def test_a_lease_does_not_turn_an_item_into_a_file(started_node):
         assert results == [False]
 
 
-@in_loop
 async def test_a_tool_may_switch_to_a_token_without_the_lease(closed):
     async def work(_):
         token.set(own)
@@ -173,7 +163,6 @@ async def test_a_tool_may_switch_to_a_token_without_the_lease(closed):
         assert await RaftdStore(client).aget(("switched",), "report")
 
 
-@in_loop
 async def test_only_an_explicit_fence_needs_a_rule_for_the_lease(closed):
     def client_with(*rules):
         return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
@@ -197,7 +186,6 @@ def put_report(url, folder):
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
-@in_loop
 async def test_a_process_that_a_finished_run_has_forked_is_not_fenced(node):
     def work(_):
         pool.submit(put_report, node.url, (uuid4().hex,)).result()
@@ -211,7 +199,6 @@ async def test_a_process_that_a_finished_run_has_forked_is_not_fenced(node):
 
 @pytest.mark.parametrize("is_stopped", [True, False])
 @pytest.mark.ci
-@in_loop
 async def test_a_late_artifact_is_stored_only_if_its_run_has_finished(node, is_stopped):
     async def save():
         await may_save.wait()

@@ -20,7 +20,6 @@ from raftd._leases.requests import release
 from raftd.langgraph import thread_replies
 from replies import LONG
 
-from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, USERS, contents, heaps, upload_keys
 
 FULL = Answer(507, body=b'{"error": "the disk is full", "code": "quota_exceeded"}')
@@ -184,7 +183,6 @@ class Model:
 
 @pytest.mark.parametrize("kind", SUBJECTS)
 @pytest.mark.parametrize(("nodes", "steps"), [pytest.param(1, 25, marks=pytest.mark.ci), (3, 400)])
-@in_loop
 async def test_files_agree_with_the_store_in_memory(kind, nodes, steps, started_cluster, random):
     cluster = started_cluster(*FLAGS, count=nodes)
     urls = [node.url for node in cluster.nodes]
@@ -202,7 +200,6 @@ async def test_files_agree_with_the_store_in_memory(kind, nodes, steps, started_
 
 
 @pytest.mark.parametrize("kind", SUBJECTS)
-@in_loop
 async def test_each_fault_at_each_request(kind, started_cluster, random):
     cluster = started_cluster(*FLAGS, count=1)
     url = cluster.nodes[0].url

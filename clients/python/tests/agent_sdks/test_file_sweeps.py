@@ -8,7 +8,6 @@ from raftd import AsyncClient, Forbidden, KeyValue
 from raftd._adapters.files import File
 from raftd.langgraph import RaftdStore
 
-from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, NAMES, SUBJECTS, heaps
 from .test_files import advance, each_subject
 from .test_users import token_for
@@ -24,7 +23,6 @@ def url(started_node, monkeypatch):
 
 
 @each_subject
-@in_loop
 async def test_a_sweep_holds_only_a_few_pages_of_records(subject, url, monkeypatch):
     def records():
         return sum(isinstance(each, File | KeyValue) for each in gc.get_objects())
@@ -48,7 +46,6 @@ async def test_a_sweep_holds_only_a_few_pages_of_records(subject, url, monkeypat
 
 
 @each_subject
-@in_loop
 async def test_a_sweep_deletes_exactly_the_expired_files_and_unused_heaps(subject, url, random, monkeypatch):
     names = [NAMES[2], "a", "a.txt", "a-1", "a0", "b", "x" * 400 + "y", "z"]
     expired, orphans = set(random.sample(names, 3)), random.sample(names, 3)
@@ -75,7 +72,6 @@ async def test_a_sweep_deletes_exactly_the_expired_files_and_unused_heaps(subjec
 @pytest.mark.parametrize(
     "rules", [["kv/*"], ["kv/*", "heaps/langgraph/store/bob/*"], ["kv/langgraph/store/*", "heaps/langgraph/*"]]
 )
-@in_loop
 async def test_an_erasure_fails_if_its_token_leaves_a_heap(closed, rules):
     def client_with(*rules):
         return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)

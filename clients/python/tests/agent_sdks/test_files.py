@@ -15,7 +15,6 @@ from raftd.langgraph import RaftdStore
 from servers import Response, forward, serving
 from testbed.support.waiting import eventually
 
-from .adk import in_loop
 from .file_subjects import FLAGS, LARGE, SUBJECTS, VALUE_LIMIT, heaps, upload_keys
 from .test_users import token_for
 
@@ -37,7 +36,6 @@ def client_with(closed, *rules):
     return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
 
 
-@in_loop
 async def test_an_item_expires_unless_it_is_read(url, monkeypatch):
     async with AsyncClient(url, timeout=50) as client:
         await client.heaps["langgraph/store/own"].write(b"of the application")
@@ -49,7 +47,6 @@ async def test_an_item_expires_unless_it_is_read(url, monkeypatch):
             assert (await ITEMS.sweep(store), len(await heaps(client))) == (expired, 3 - expired)
 
 
-@in_loop
 async def test_an_artifact_expires_after_its_session(url, monkeypatch):
     async with AsyncClient(url, timeout=50) as client:
         await RaftdSessionService(client).create_session(app_name="shop", user_id="adam", session_id="chat")
@@ -95,7 +92,6 @@ def test_a_search_sees_a_new_cluster_that_repeats_the_revisions(started_node, co
 
 
 @pytest.mark.parametrize("status", [400, 401, 403, 404, 405, 501])
-@in_loop
 async def test_a_proxy_need_not_forward_heaps(url, status):
     ada = {"app_name": "shop", "user_id": "ada"}
     with serving(lambda request: Response(status) if "/v1/heaps" in request.path else forward(request, url)) as proxy:
@@ -121,7 +117,6 @@ def test_a_query_finds_a_large_item_by_its_vectors(url, lines):
 
 
 @each_subject
-@in_loop
 async def test_concurrent_saves(subject, url):
     count = 70
     async with AsyncClient(url, timeout=50) as client:
@@ -135,7 +130,6 @@ async def test_concurrent_saves(subject, url):
 
 
 @pytest.mark.parametrize("failure", [Unavailable("no response"), asyncio.CancelledError()], ids=["lost", "cancelled"])
-@in_loop
 async def test_a_retried_save_gets_one_version(url, failure, monkeypatch):
     async def fail_after_commit(call):
         result = await send(call)
@@ -153,7 +147,6 @@ async def test_a_retried_save_gets_one_version(url, failure, monkeypatch):
         assert [await ARTIFACTS.save(service, "ada", "a", b"1") for _ in range(2)] == [0, 2]
 
 
-@in_loop
 async def test_a_reference_is_followed_within_its_user(url):
     async def refer(user, name, uri):
         await service.save_artifact(**ARTIFACTS.ids(user, name), artifact=Part(file_data=FileData(file_uri=uri)))
@@ -169,7 +162,6 @@ async def test_a_reference_is_followed_within_its_user(url):
             await refer("ada", "loop", uri.replace("first", "loop"))
 
 
-@in_loop
 async def test_the_store_needs_heaps_only_for_large_items(closed):
     large = bytes(1_100_000)
     own = ["kv/langgraph/store/ada/*", "kv/langgraph/uploads/ada/*", "heaps/langgraph/store/ada/*"]
@@ -193,7 +185,6 @@ async def test_the_store_needs_heaps_only_for_large_items(closed):
         assert await ITEMS.load(RaftdStore(owner), "ada", "large") == large
 
 
-@in_loop
 async def test_erasure_needs_the_rules_for_artifacts_only_if_there_are_some(closed):
     ada = {"app_name": "shop", "user_id": "ada"}
     async with (
@@ -212,7 +203,6 @@ async def test_erasure_needs_the_rules_for_artifacts_only_if_there_are_some(clos
 
 
 @pytest.mark.ci
-@in_loop
 async def test_a_sweep_erases_an_upload_that_was_cancelled_at_any_request(url, monkeypatch):
     async def cancel_after(call, *arguments):
         nonlocal remaining
@@ -235,7 +225,6 @@ async def test_a_sweep_erases_an_upload_that_was_cancelled_at_any_request(url, m
                 break
 
 
-@in_loop
 async def test_a_put_succeeds_although_a_sweep_follows_each_of_its_requests(url, monkeypatch):
     async def sweep_after(call, *arguments):
         result = await send(call, *arguments)
@@ -250,7 +239,6 @@ async def test_a_put_succeeds_although_a_sweep_follows_each_of_its_requests(url,
         assert len(await heaps(other)) == 1
 
 
-@in_loop
 async def test_a_sweep_names_an_upload_whose_writer_would_not_retry(url, caplog):
     name = "ada/!scan/@file-" + "0" * 32
     async with AsyncClient(url, timeout=50) as client:

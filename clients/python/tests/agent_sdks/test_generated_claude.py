@@ -1,6 +1,5 @@
 """Generated Claude agents, with a fault at each step."""
 
-import asyncio
 from random import Random
 
 import pytest
@@ -17,7 +16,7 @@ def test_a_small_agent(node, claude_home):
 
 
 @pytest.mark.extended
-def test_an_answer_after_a_decision_survives_without_the_marker_of_its_branch(node, claude_home, monkeypatch):
+async def test_an_answer_after_a_decision_survives_without_the_marker_of_its_branch(node, claude_home, monkeypatch):
     """The CLI writes that marker last, so a stop can lose it."""
     append = Mirror.append
 
@@ -25,16 +24,13 @@ def test_an_answer_after_a_decision_survives_without_the_marker_of_its_branch(no
         has_result = "tool_result" in str([each.get("message") for each in mirror._transcript + entries])
         await append(mirror, key, [each for each in entries if not (has_result and each["type"] == "last-prompt")])
 
-    async def main():
-        async with AsyncClient(node.url, timeout=50) as client:
-            trial = Trial(chat := ClaudeChat(19, World(), client), node.url, None, Random(0))
-            await converse(chat, trial.ask, greets=False)
-            before = await chat.history()
-            await trial.ask(FOLLOW_UP)
-            assert (await chat.history())[: len(before)] == before
-
     monkeypatch.setattr(Mirror, "append", append_without_later_markers)
-    asyncio.run(main())
+    async with AsyncClient(node.url, timeout=50) as client:
+        trial = Trial(chat := ClaudeChat(19, World(), client), node.url, None, Random(0))
+        await converse(chat, trial.ask, greets=False)
+        before = await chat.history()
+        await trial.ask(FOLLOW_UP)
+        assert (await chat.history())[: len(before)] == before
 
 
 @pytest.mark.nightly(job="replies")

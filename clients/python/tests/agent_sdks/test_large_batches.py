@@ -13,7 +13,7 @@ from servers import forward, serving
 from testbed.proxy import HTTPProxy
 from virtual import hastened
 
-from .adk import CHAT, event, in_loop
+from .adk import CHAT, event
 from .test_openai_wrappers import HISTORY, STACKS, automatically, compacting, manually
 
 MANY = [{"role": "user", "content": str(number)} for number in range(2500)]
@@ -33,7 +33,6 @@ def after_each_part(node, action):
 
 @pytest.mark.parametrize("stack", STACKS)
 @pytest.mark.parametrize("compact", [automatically, manually])
-@in_loop
 async def test_a_compaction_succeeds_while_the_title_changes(node, compact, stack):
     with Client(node.url) as other, after_each_part(node, lambda: log.write(set={"title": str(uuid4())})) as url:
         async with AsyncClient(url, timeout=50) as client, RaftdSession(client, str(uuid4())).exclusive() as held:
@@ -44,7 +43,6 @@ async def test_a_compaction_succeeds_while_the_title_changes(node, compact, stac
 
 
 @pytest.mark.parametrize("compact", [automatically, manually])
-@in_loop
 async def test_a_cancelled_run_does_not_wait_for_its_compaction(node, compact):
     async def run():
         async with session.exclusive() as held:
@@ -62,7 +60,6 @@ async def test_a_cancelled_run_does_not_wait_for_its_compaction(node, compact):
 
 
 @pytest.mark.parametrize(("passed", "stored"), [(1, []), (3, MANY)])
-@in_loop
 async def test_retried_items_are_stored_once(node, passed, stored):
     with HTTPProxy(node.client_port) as proxy:
         async with hastened(AsyncClient(proxy.url)) as client:
@@ -76,7 +73,6 @@ async def test_retried_items_are_stored_once(node, passed, stored):
             assert await session.get_items() == MANY
 
 
-@in_loop
 async def test_an_interrupted_fork_leaves_nothing(node):
     with HTTPProxy(node.client_port) as proxy:
         async with hastened(AsyncClient(proxy.url)) as client:
@@ -92,11 +88,9 @@ async def test_an_interrupted_fork_leaves_nothing(node):
             assert await store.load(KEY) == TRANSCRIPT
 
 
-@in_loop
-async def test_adk_stores_all_events_with_their_state(node):
-    async with AsyncClient(node.url, timeout=50) as client:
-        service = RaftdSessionService(client, prefix=f"{uuid4()}/")
-        events = [event("a", own=number, **{"user:shared": number}) for number in range(1001)]
-        await service.append_events(await service.create_session(**CHAT), events)
-        session = await service.get_session(**CHAT)
-        assert (session.events, session.state) == (events, {"own": 1000, "user:shared": 1000})
+async def test_adk_stores_all_events_with_their_state(client):
+    service = RaftdSessionService(client, prefix=f"{uuid4()}/")
+    events = [event("a", own=number, **{"user:shared": number}) for number in range(1001)]
+    await service.append_events(await service.create_session(**CHAT), events)
+    session = await service.get_session(**CHAT)
+    assert (session.events, session.state) == (events, {"own": 1000, "user:shared": 1000})

@@ -14,7 +14,10 @@ from raftd.openai_agents import RaftdSession
 from servers import forward, serving
 from transcripts import hard_values
 
-from .harness import killing_leaders, revoke, with_client
+from . import harness
+from .harness import killing_leaders, revoke
+
+client = harness.client
 
 
 @pytest.fixture
@@ -39,7 +42,6 @@ async def compare(session, reference, random):
 
 
 @pytest.mark.parametrize("settings", [None, {"limit": 4}])
-@with_client
 async def test_random_operations_agree_with_sqlite(client, chat, random, settings):
     session, reference = (
         RaftdSession(client, chat, session_settings=settings),
@@ -56,7 +58,6 @@ async def test_random_operations_agree_with_sqlite(client, chat, random, setting
     assert await session.get_items(-1) == [], "as the SDK documents it, though SQLiteSession returns all items"
 
 
-@with_client
 async def test_they_agree_while_leaders_are_killed(client, cluster, random):
     async def work(session):
         reference = SQLiteSession("reference")
@@ -70,7 +71,6 @@ async def test_they_agree_while_leaders_are_killed(client, cluster, random):
 
 
 @pytest.mark.ci
-@with_client
 async def test_the_runner_stores_the_same_as_in_sqlite(client, chat):
     @function_tool
     def weather(city: str) -> str:
@@ -91,7 +91,6 @@ async def test_the_runner_stores_the_same_as_in_sqlite(client, chat):
 
 
 @pytest.mark.ci
-@with_client
 async def test_concurrent_runs_take_turns(client, chat):
     async def respond(call):
         await asyncio.sleep(0.01)
@@ -108,7 +107,6 @@ async def test_concurrent_runs_take_turns(client, chat):
     ]
 
 
-@with_client
 async def test_a_stalled_run_cannot_write(client, cluster, chat):
     session = RaftdSession(client, chat)
 
@@ -130,7 +128,6 @@ async def test_a_stalled_run_cannot_write(client, cluster, chat):
         await stale.exclusive().__aenter__()
 
 
-@with_client
 async def test_a_run_does_not_revive_a_deleted_conversation(client, chat):
     async def respond(call):
         await RaftdSession(client, chat).clear_session()
@@ -146,7 +143,6 @@ async def test_a_run_does_not_revive_a_deleted_conversation(client, chat):
 @pytest.mark.parametrize(
     ("is_encrypted", "fate"), [(False, "kept"), (False, "deleted"), (False, "restarted"), (True, "deleted")]
 )
-@with_client
 async def test_an_approval_continues_only_its_own_conversation(client, chat, is_encrypted, fate, is_streamed):
     @function_tool(needs_approval=True)
     def refund() -> str:
@@ -179,7 +175,6 @@ async def test_an_approval_continues_only_its_own_conversation(client, chat, is_
 
 
 @pytest.mark.filterwarnings("error")
-@with_client
 async def test_close_may_be_awaited_and_leaves_the_client_open(client, chat):
     session = RaftdSession(client, chat)
     await session.add_items([said("hi")])
@@ -188,7 +183,6 @@ async def test_close_may_be_awaited_and_leaves_the_client_open(client, chat):
     assert await RaftdSession(client, chat).get_items() == [said("hi")]
 
 
-@with_client
 async def test_a_run_can_require_its_conversation(client, chat):
     session = RaftdSession(client, chat)
     with pytest.raises(SessionChanged, match="deleted or has expired"):
@@ -199,7 +193,6 @@ async def test_a_run_can_require_its_conversation(client, chat):
         assert await held.get_items() == [said("hi")]
 
 
-@with_client
 async def test_a_held_conversation_outlives_its_ttl(client, chat):
     session = RaftdSession(client, chat, ttl=10)
     async with client.feed(sessions=session.name) as feed:
@@ -236,7 +229,6 @@ def test_a_cancelled_write_is_completed_first(node, chat):
         asyncio.run(main())
 
 
-@with_client
 async def test_concurrent_calls_of_one_run_keep_their_order(client, chat):
     items = list(map(said, range(20)))
     async with RaftdSession(client, chat).exclusive() as session:
@@ -246,7 +238,6 @@ async def test_concurrent_calls_of_one_run_keep_their_order(client, chat):
         assert await session.get_items() == [said("summary")]
 
 
-@with_client
 async def test_hard_values_and_50_000_items_come_back_equal(client, chat):
     session = RaftdSession(client, chat)
     hard, many = list(map(said, hard_values().values())), list(map(said, range(50_000)))
@@ -257,7 +248,6 @@ async def test_hard_values_and_50_000_items_come_back_equal(client, chat):
 
 
 @pytest.mark.parametrize(("count", "size"), [(1001, 1), (2, 5_000_000)])
-@with_client
 async def test_a_batch_over_a_limit_is_stored_whole_or_not_at_all(client, chat, count, size):
     session, batch = RaftdSession(client, chat), [said("x" * size)] * count
     await session.add_items([said("kept")])

@@ -22,7 +22,6 @@ from raftd.openai_agents._records import Store
 from replies import crash, shown, until_text
 
 from .test_openai_replies import Desk
-from .test_replies import with_node
 
 
 @pytest.fixture
@@ -48,58 +47,50 @@ def says(text, *tools):
 @pytest.mark.parametrize("is_blocked", [True, False])
 @pytest.mark.parametrize("owner", ["agent", "run_config", "successor", "caller of an agent"])
 @pytest.mark.parametrize("crashes", [False, True])
-def test_text_waits_for_an_output_guardrail(node, written, owner, is_blocked, crashes):
+async def test_text_waits_for_an_output_guardrail(client, written, owner, is_blocked, crashes):
     async def check(*_):
         await desk.reach("in the guardrail")
         assert "4111" not in "".join(written)
         return GuardrailFunctionOutput(None, is_blocked)
 
-    async def test(client):
-        nonlocal desk
-        desk, guardrails = Desk(client), [OutputGuardrail(check)]
-        desk.agent.model = ScriptedModel([says("4111?", "mail"), says("4111."), says("4111.")])
-        if owner == "run_config":
-            desk.options = {"run_config": {"output_guardrails": guardrails}}
-        else:
-            desk.agent.output_guardrails = guardrails
-        if owner == "successor":
-            desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi", "transfer_to_desk")]))
-        elif owner == "caller of an agent":
-            desk.agent.tools = [Agent("mail", model=ScriptedModel([says("4111!")])).as_tool("mail", "Mails.")]
-            desk.options = {"inner": True}
-        id = await desk.start("Go", keep_partial=True)
-        if crashes:
-            await crash(await desk.stalled_job(id, "in the guardrail"))
-        with suppress(OutputGuardrailTripwireTriggered):
-            await desk.job(id)
-        info = await desk.reply.read()
-        if is_blocked:
-            assert info.status == "failed" and "4111" not in str([written, await desk.replies.pending()])
-        else:
-            expected = ["Hi"] * (owner == "successor") + ["4111?"] + ["4111!"] * ("inner" in desk.options) + ["4111."]
-            assert (info.status, info.text.split()) == ("complete", expected)
-
-    desk = None
-    with_node(node, test)
+    desk, guardrails = Desk(client), [OutputGuardrail(check)]
+    desk.agent.model = ScriptedModel([says("4111?", "mail"), says("4111."), says("4111.")])
+    if owner == "run_config":
+        desk.options = {"run_config": {"output_guardrails": guardrails}}
+    else:
+        desk.agent.output_guardrails = guardrails
+    if owner == "successor":
+        desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi", "transfer_to_desk")]))
+    elif owner == "caller of an agent":
+        desk.agent.tools = [Agent("mail", model=ScriptedModel([says("4111!")])).as_tool("mail", "Mails.")]
+        desk.options = {"inner": True}
+    id = await desk.start("Go", keep_partial=True)
+    if crashes:
+        await crash(await desk.stalled_job(id, "in the guardrail"))
+    with suppress(OutputGuardrailTripwireTriggered):
+        await desk.job(id)
+    info = await desk.reply.read()
+    if is_blocked:
+        assert info.status == "failed" and "4111" not in str([written, await desk.replies.pending()])
+    else:
+        expected = ["Hi"] * (owner == "successor") + ["4111?"] + ["4111!"] * ("inner" in desk.options) + ["4111."]
+        assert (info.status, info.text.split()) == ("complete", expected)
 
 
 @pytest.mark.parametrize("how", ["show_unchecked", "handoff"])
-def test_text_that_no_guardrail_holds_arrives_before_the_end(node, written, how):
-    async def test(client):
-        desk = Desk(client, show_unchecked=how == "show_unchecked")
-        desk.agent.model = ScriptedModel([says("One.", "mail"), says("Two.")])
-        if how == "handoff":
-            desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi.", "transfer_to_desk")]))
-        desk.agent.output_guardrails = [OutputGuardrail(lambda *_: GuardrailFunctionOutput(None, False))]
-        await desk.ask("Go")
-        parts, _ = await shown(desk.reply)
-        assert parts[0].endswith("One.") and "".join(written).split() == ["Hi."] * (how == "handoff") + ["One.", "Two."]
-
-    with_node(node, test)
+async def test_text_that_no_guardrail_holds_arrives_before_the_end(client, written, how):
+    desk = Desk(client, show_unchecked=how == "show_unchecked")
+    desk.agent.model = ScriptedModel([says("One.", "mail"), says("Two.")])
+    if how == "handoff":
+        desk.agent = Agent("front", handoffs=[desk.agent], model=ScriptedModel([says("Hi.", "transfer_to_desk")]))
+    desk.agent.output_guardrails = [OutputGuardrail(lambda *_: GuardrailFunctionOutput(None, False))]
+    await desk.ask("Go")
+    parts, _ = await shown(desk.reply)
+    assert parts[0].endswith("One.") and "".join(written).split() == ["Hi."] * (how == "handoff") + ["One.", "Two."]
 
 
 @pytest.mark.parametrize("is_blocked", [True, False])
-def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
+async def test_text_waits_for_a_parallel_input_guardrail(client, written, is_blocked):
     class Model(ScriptedModel):
         async def stream_response(self, *arguments, **options):
             async for event in super().stream_response(*arguments, **options):
@@ -113,20 +104,17 @@ def test_text_waits_for_a_parallel_input_guardrail(node, written, is_blocked):
             await asyncio.sleep(0)
         return GuardrailFunctionOutput(None, is_blocked)
 
-    async def test(client):
-        desk = Desk(client)
-
-        async def mail(input: str) -> None:
-            await until_text(desk.reply, "4111.")
-
-        desk.agent.model, desk.agent.tools = Model([says("4111.", "mail"), says("Sent.")]), [function_tool(mail)]
-        desk.agent.input_guardrails = [InputGuardrail(check)]
-        with suppress(InputGuardrailTripwireTriggered):
-            await desk.ask("Go")
-        assert "".join(written) == ("" if is_blocked else "4111.\n\nSent.")
-
     has_answered = asyncio.Event()
-    with_node(node, test)
+    desk = Desk(client)
+
+    async def mail(input: str) -> None:
+        await until_text(desk.reply, "4111.")
+
+    desk.agent.model, desk.agent.tools = Model([says("4111.", "mail"), says("Sent.")]), [function_tool(mail)]
+    desk.agent.input_guardrails = [InputGuardrail(check)]
+    with suppress(InputGuardrailTripwireTriggered):
+        await desk.ask("Go")
+    assert "".join(written) == ("" if is_blocked else "4111.\n\nSent.")
 
 
 @dataclass
@@ -135,66 +123,57 @@ class Ticket:
 
 
 @pytest.mark.parametrize("result", [{"note": "fraud"}, ["fraud"], Ticket("fraud"), "fraud"], ids=repr)
-def test_only_a_result_that_is_a_string_is_shown_by_default(node, result):
-    async def test(client):
-        desk = Desk(client)
-        desk.agent.tools = [function_tool(lambda input: result, name_override="mail", strict_mode=False)]
-        desk.agent.tool_use_behavior = "stop_on_first_tool"
-        for places in [], ["after the run"]:
-            assert await desk.ask("mail", crash_at=places) == (result if isinstance(result, str) else "")
-        desk.options = {"show_result": "if_empty"}
-        assert "fraud" in await desk.ask("mail")
-
-    with_node(node, test)
+async def test_only_a_result_that_is_a_string_is_shown_by_default(client, result):
+    desk = Desk(client)
+    desk.agent.tools = [function_tool(lambda input: result, name_override="mail", strict_mode=False)]
+    desk.agent.tool_use_behavior = "stop_on_first_tool"
+    for places in [], ["after the run"]:
+        assert await desk.ask("mail", crash_at=places) == (result if isinstance(result, str) else "")
+    desk.options = {"show_result": "if_empty"}
+    assert "fraud" in await desk.ask("mail")
 
 
-def test_a_result_that_release_0_11_has_recorded_is_still_shown(node):
-    async def test(client):
-        desk = Desk(client)
-        desk.agent.tool_use_behavior = "stop_on_first_tool"
-        await crash(await desk.stalled_job(await desk.start("mail"), "after the run"))
-        store = Store(desk.session, None, None)
-        record = await store.load("progress")
-        del record["progress"]["runner"]["is_text"]
-        await store.save("progress", record)
-        await desk.job(desk.reply.id)
-        assert (await desk.reply.read()).text == "secret receipt"
-
-    with_node(node, test)
+async def test_a_result_that_release_0_11_has_recorded_is_still_shown(client):
+    desk = Desk(client)
+    desk.agent.tool_use_behavior = "stop_on_first_tool"
+    await crash(await desk.stalled_job(await desk.start("mail"), "after the run"))
+    store = Store(desk.session, None, None)
+    record = await store.load("progress")
+    del record["progress"]["runner"]["is_text"]
+    await store.save("progress", record)
+    await desk.job(desk.reply.id)
+    assert (await desk.reply.read()).text == "secret receipt"
 
 
-def test_no_request_has_the_text_of_an_encrypted_chat(node):
-    async def test(client):
-        async def record(step):
-            bodies.append(step.request.body or b"")
-            return await send(step)
+async def test_no_request_has_the_text_of_an_encrypted_chat(client):
+    async def record(step):
+        bodies.append(step.request.body or b"")
+        return await send(step)
 
-        desk, bodies, send = Desk(client), [], client._transport.send
-        client._transport.send = record
-        desk.encrypt()
-        desk.agent.tools[0].needs_approval = True
-        await desk.start("A secret")
-        assert await desk.ask("Another secret") == "Re: Another secret"
-        await desk.ask("mail the secret")
-        decisions = {each.call_id: True for each in await pending_approvals(client, desk.user)}
+    desk, bodies, send = Desk(client), [], client._transport.send
+    client._transport.send = record
+    desk.encrypt()
+    desk.agent.tools[0].needs_approval = True
+    await desk.start("A secret")
+    assert await desk.ask("Another secret") == "Re: Another secret"
+    await desk.ask("mail the secret")
+    decisions = {each.call_id: True for each in await pending_approvals(client, desk.user)}
+    with pytest.raises(ValueError, match="cipher"):
+        await decide(desk.session, decisions, reason="a secret reason")
+    reply = await decide(desk.session, decisions, reason="a secret reason", cipher=desk.cipher)
+    await desk.job(reply.id)
+    assert "a secret reason" in str(desk.agent.model.calls[-1].input)
+
+    plain = desk.session.replies().reply("plain")
+    with pytest.raises(ValueError, match="cipher"):
+        await plain.start(append=["A secret"])
+    await plain.start()
+    with pytest.raises(ValueError, match="plain text"):
+        async with plain, desk.held() as held:
+            await desk.run(plain, held)
+    async with desk.held() as held:
+        state = (await Runner.run(desk.agent, "mail the secret", session=desk.wrap(held))).to_state()
         with pytest.raises(ValueError, match="cipher"):
-            await decide(desk.session, decisions, reason="a secret reason")
-        reply = await decide(desk.session, decisions, reason="a secret reason", cipher=desk.cipher)
-        await desk.job(reply.id)
-        assert "a secret reason" in str(desk.agent.model.calls[-1].input)
-
-        plain = desk.session.replies().reply("plain")
-        with pytest.raises(ValueError, match="cipher"):
-            await plain.start(append=["A secret"])
-        await plain.start()
-        with pytest.raises(ValueError, match="plain text"):
-            async with plain, desk.held() as held:
-                await desk.run(plain, held)
-        async with desk.held() as held:
-            state = (await Runner.run(desk.agent, "mail the secret", session=desk.wrap(held))).to_state()
-            with pytest.raises(ValueError, match="cipher"):
-                await save_paused(held, state)
-            await save_paused(held, state, cipher=desk.cipher)
-        assert not [each for each in bodies if b"secret" in each]
-
-    with_node(node, test)
+            await save_paused(held, state)
+        await save_paused(held, state, cipher=desk.cipher)
+    assert not [each for each in bodies if b"secret" in each]

@@ -21,7 +21,10 @@ from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
 
-from .harness import with_client
+from . import harness
+
+client = harness.client
+
 
 KEY = "a key for tests"
 SUMMARY = {"type": "compaction", "encrypted_content": "SECRET summary"}
@@ -116,7 +119,6 @@ RELEASES = {
 @pytest.mark.parametrize("release", RELEASES)
 @pytest.mark.parametrize("stack", STACKS)
 @pytest.mark.parametrize("compact", [automatically, manually])
-@with_client
 async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, compact, stack, release, monkeypatch):
     RELEASES[release](monkeypatch)
     async with RaftdSession(client, str(uuid4())).exclusive() as held:
@@ -141,7 +143,6 @@ async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, com
 
 
 @pytest.mark.parametrize("stack", STACKS)
-@with_client
 async def test_a_compaction_keeps_the_title(client, stack):
     store = RaftdSession(client, str(uuid4()))
     await client.session(store.name).write(set={"title": "Trip"})
@@ -152,7 +153,6 @@ async def test_a_compaction_keeps_the_title(client, stack):
     assert (await client.session(store.name).info()).state == {"title": "Trip"}
 
 
-@with_client
 async def test_a_compaction_does_not_bypass_a_subclass(client):
     store = Reversing(client, str(uuid4()))
     await store.add_items(HISTORY)
@@ -163,7 +163,6 @@ async def test_a_compaction_does_not_bypass_a_subclass(client):
     assert (await client.session(store.name).info()).state == {"title": "Trip"}
 
 
-@with_client
 async def test_a_snapshot_with_an_unknown_option_is_declined(client):
     store = RaftdSession(client, str(uuid4()))
     await store.add_items(HISTORY)
@@ -172,7 +171,6 @@ async def test_a_snapshot_with_an_unknown_option_is_declined(client):
 
 @pytest.mark.parametrize("limit", [2, 3, 7, 8, 9])
 @pytest.mark.parametrize("stack", ["compaction", "encryption outside"])
-@with_client
 async def test_a_partial_compaction_agrees_with_sqlite(client, stack, limit):
     async def outcome(store):
         session = STACKS[stack](store)
@@ -185,7 +183,6 @@ async def test_a_partial_compaction_agrees_with_sqlite(client, stack, limit):
     assert (seen, items) == await outcome(SQLiteSession("chat", session_settings=settings))
 
 
-@with_client
 async def test_a_compaction_drops_expired_encrypted_items(client):
     store = RaftdSession(client, str(uuid4()))
     session = encrypted(compacting(store))
@@ -195,7 +192,6 @@ async def test_a_compaction_drops_expired_encrypted_items(client):
     assert await session.get_items() == [SUMMARY] and len(await store.get_items()) == 1
 
 
-@with_client
 async def test_a_compaction_yields_to_new_items_but_not_to_a_new_title(client):
     store = RaftdSession(client, str(uuid4()))
     log = client.session(store.name)
@@ -207,7 +203,6 @@ async def test_a_compaction_yields_to_new_items_but_not_to_a_new_title(client):
 
 @pytest.mark.parametrize("is_held", [False, True])
 @pytest.mark.parametrize("stack", STACKS)
-@with_client
 async def test_a_manual_compaction_keeps_what_another_worker_adds_meanwhile(client, stack, is_held):
     store = RaftdSession(client, str(uuid4()))
     other = STACKS[stack](RaftdSession(client, store.session_id))
@@ -237,7 +232,6 @@ class ReadingTwice(Forwarding):
 
 
 @pytest.mark.parametrize("wrap", [InOtherTasks, ReadingTwice])
-@with_client
 async def test_no_wrapper_makes_a_compaction_lose_a_message(client, wrap):
     store = RaftdSession(client, str(uuid4()))
     other = encrypted(wrap(RaftdSession(client, store.session_id)))
@@ -251,7 +245,6 @@ async def test_no_wrapper_makes_a_compaction_lose_a_message(client, wrap):
 
 
 @pytest.mark.parametrize("budget", [None, 100])
-@with_client
 async def test_the_summary_of_a_cached_history_replaces_no_newer_message(client, budget):
     store = RaftdSession(client, str(uuid4()))
     session = compacting(store)
@@ -265,7 +258,6 @@ async def test_the_summary_of_a_cached_history_replaces_no_newer_message(client,
 
 
 @pytest.mark.parametrize("wrap", [lambda store: store, compacting], ids=["directly", "around compaction"])
-@with_client
 async def test_a_pop_with_a_wrong_key_removes_nothing(client, wrap):
     store = wrap(RaftdSession(client, str(uuid4())))
     session = encrypted(store)
@@ -276,7 +268,6 @@ async def test_a_pop_with_a_wrong_key_removes_nothing(client, wrap):
     assert await session.get_items() == HISTORY[:-1]
 
 
-@with_client
 async def test_a_compaction_does_not_revive_a_deleted_conversation(client):
     store = RaftdSession(client, str(uuid4()))
     log = client.session(store.name)
@@ -288,7 +279,6 @@ async def test_a_compaction_does_not_revive_a_deleted_conversation(client):
     assert await log.info() is None
 
 
-@with_client
 async def test_a_limit_gives_the_model_no_output_without_its_call(client):
     call = {"type": "function_call", "call_id": "c1", "name": "weather", "arguments": "{}"}
     output = {"type": "function_call_output", "call_id": "c1", "output": "Snow."}
@@ -298,7 +288,6 @@ async def test_a_limit_gives_the_model_no_output_without_its_call(client):
 
 
 @pytest.mark.parametrize("hook", [None, lambda self, more: None, lambda self: object()])
-@with_client
 async def test_reads_work_if_the_window_is_missing_or_changed(client, hook, monkeypatch):
     monkeypatch.delattr(SessionABC, "_take_history_window")
     if hook:
@@ -308,7 +297,6 @@ async def test_reads_work_if_the_window_is_missing_or_changed(client, hook, monk
     assert await store.get_items() == HISTORY[-2:]
 
 
-@with_client
 async def test_a_wrapper_cannot_be_bypassed(client):
     session = encrypted(RaftdSession(client, "chat"))
     for name in ("exclusive", "replace_items"):
@@ -355,7 +343,6 @@ HARMLESS = [Proxy, Tracing, lambda inner: Mock(wraps=inner), lambda inner: Traci
 
 
 @pytest.mark.parametrize("wrap", HARMLESS)
-@with_client
 async def test_a_wrapper_that_only_forwards_keeps_all_methods(client, wrap):
     store = RaftdSession(client, str(uuid4()))
     await wrap(store).replace_items(HISTORY)
@@ -367,14 +354,12 @@ async def test_a_wrapper_that_only_forwards_keeps_all_methods(client, wrap):
 
 @pytest.mark.parametrize("harmless", HARMLESS)
 @pytest.mark.parametrize("transforming", [encrypted, Forwarding, Intercepting, Aliasing])
-@with_client
 async def test_a_harmless_wrapper_does_not_hide_another(client, harmless, transforming):
     store = RaftdSession(client, "chat")
     for session in (harmless(transforming(store)), transforming(harmless(store))):
         assert not hasattr(session, "exclusive") and not hasattr(session, "replace_items")
 
 
-@with_client
 async def test_a_compaction_does_not_bypass_a_proxy_that_leaves_no_frame(client):
     store = RaftdSession(client, str(uuid4()))
     proxy = Forwarding(store)

@@ -119,18 +119,10 @@ class ADK(Framework):
         return [part.text for event in session.events if event.content for part in event.content.parts if part.text]
 
 
-def with_node(node, test):
-    async def main():
-        async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(2 * LONG):
-            await test(client)
-
-    asyncio.run(main())
-
-
 @pytest.mark.parametrize("check", CHECKS)
 @pytest.mark.parametrize("framework", [OpenAI, ADK])
-def test_a_run(node, framework, check):
-    with_node(node, lambda client: check(framework(client)))
+async def test_a_run(client, framework, check):
+    await check(framework(client))
 
 
 @pytest.mark.extended
@@ -140,43 +132,36 @@ def test_generated_retries(node, seed, framework, count):
     check_retries(framework, node.url, seed, count)
 
 
-def test_a_stop_between_two_tokens_cancels_an_openai_run(node):
+async def test_a_stop_between_two_tokens_cancels_an_openai_run(client):
     """The SDK cancels a run by itself only while its consumer waits for an event."""
+    openai = OpenAI(client)
+    reply = openai.replies.reply("r1")
 
-    async def test(client):
-        openai = OpenAI(client)
-        reply = openai.replies.reply("r1")
+    async def stop(_):
+        await reply.stop()
+        await asyncio.Event().wait()
 
-        async def stop(_):
-            await reply.stop()
-            await asyncio.Event().wait()
+    async def job():
+        async with reply, openai.held() as held:
+            reply._writer.write = stop
+            await openai.run(reply, held)
 
-        async def job():
-            async with reply, openai.held() as held:
-                reply._writer.write = stop
-                await openai.run(reply, held)
-
-        openai.stall_at = "before the tool"
-        await reply.start()
-        assert await status_of(job()) == "stopped" and openai.mails == 0
-
-    with_node(node, test)
+    openai.stall_at = "before the tool"
+    await reply.start()
+    assert await status_of(job()) == "stopped" and openai.mails == 0
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
-def test_adk_continues_a_sequential_agent(node):
-    async def test(client):
-        adk = ADK(client)
-        adk.root = lambda agent: SequentialAgent(name="root", sub_agents=[agent])
-        await crash(await adk.stalled_job("r1", "before the answer"))
-        await adk.job("r1")
-        assert await adk.texts() == [QUESTION, "Checking. ", "Sent."]
-
-    with_node(node, test)
+async def test_adk_continues_a_sequential_agent(client):
+    adk = ADK(client)
+    adk.root = lambda agent: SequentialAgent(name="root", sub_agents=[agent])
+    await crash(await adk.stalled_job("r1", "before the answer"))
+    await adk.job("r1")
+    assert await adk.texts() == [QUESTION, "Checking. ", "Sent."]
 
 
 @pytest.mark.parametrize(("code", "status"), [("RESOURCE_EXHAUSTED", "complete"), ("SAFETY", "failed")])
-def test_a_queue_retries_an_outage_that_adk_reports_as_an_event(node, code, status):
+async def test_a_queue_retries_an_outage_that_adk_reports_as_an_event(client, code, status):
     class Unreliable(Llm):
         async def generate_content_async(self, llm_request, stream=False):
             if errors:
@@ -185,55 +170,46 @@ def test_a_queue_retries_an_outage_that_adk_reports_as_an_event(node, code, stat
             async for response in super().generate_content_async(llm_request, stream):
                 yield response
 
-    async def test(client):
-        adk = ADK(client)
-        adk.root = lambda agent: agent.model_copy(update={"model": Unreliable(reach=adk.reach)})
-        queue, reply = client.queue(adk.user), adk.replies.reply("r")
-        await reply.start(job=queue.job(None))
-        await queue.work(lambda job: adk.job(job.reply_id), until_empty=True, backoff=0, lease_ttl=LONG)
-        assert (await reply.read()).status == status
-        assert await adk.texts() == [QUESTION, "Checking. ", "Sent."][: 3 if status == "complete" else 1]
-
     errors = [code] * 2
-    with_node(node, test)
+    adk = ADK(client)
+    adk.root = lambda agent: agent.model_copy(update={"model": Unreliable(reach=adk.reach)})
+    queue, reply = client.queue(adk.user), adk.replies.reply("r")
+    await reply.start(job=queue.job(None))
+    await queue.work(lambda job: adk.job(job.reply_id), until_empty=True, backoff=0, lease_ttl=LONG)
+    assert (await reply.read()).status == status
+    assert await adk.texts() == [QUESTION, "Checking. ", "Sent."][: 3 if status == "complete" else 1]
 
 
-def test_the_manual(node):
-    async def test(client):
-        adk = ADK(client)
+async def test_the_manual(client):
+    adk = ADK(client)
 
-        def send_mail() -> str:
-            return "sent"
+    def send_mail() -> str:
+        return "sent"
 
-        llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
-        example, queue = framework_example("raftd.google_adk"), client.queue(adk.user)
-        reply = adk.service.replies(app_name="shop", **adk.ids).reply("r1")
-        await example["ask"](queue, adk.service, {"app_name": "shop", **adk.ids}, "r1", QUESTION)
-        async with working(example["work"](queue, adk.service, llm)):
-            await shown(reply)
-        assert (await reply.read()).text == "Checking. Sent."
-
-    with_node(node, test)
+    llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
+    example, queue = framework_example("raftd.google_adk"), client.queue(adk.user)
+    reply = adk.service.replies(app_name="shop", **adk.ids).reply("r1")
+    await example["ask"](queue, adk.service, {"app_name": "shop", **adk.ids}, "r1", QUESTION)
+    async with working(example["work"](queue, adk.service, llm)):
+        await shown(reply)
+    assert (await reply.read()).text == "Checking. Sent."
 
 
 @pytest.mark.nightly(job="replies")
 @pytest.mark.parametrize("kind", [OpenAI, ADK])
-def test_replies_fit_the_token_and_are_deleted_with_the_conversation(closed, kind):
+async def test_replies_fit_the_token_and_are_deleted_with_the_conversation(closed, kind):
     def client_with(rules):
         return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
 
-    async def main():
-        arguments = (uuid4().hex,)
-        async with client_with(kind(AsyncClient(*closed.urls), *arguments).data.token_rules) as own:
-            framework = kind(own, *arguments)
-            for delete in (framework.delete, framework.data.delete):
-                await framework.replies.reply("r1").start()
-                await framework.job("r1")
-                await framework.replies.reply("r2").start()
-                assert (await framework.replies.current_reply()).id == "r2"
-                assert await framework.replies.reply("r2").stop()
-                assert len((await framework.data.conversations()).conversations) == 1
-                await delete()
-                assert await own.delete_sessions(framework.data._layout.logs) == 0
-
-    asyncio.run(main())
+    arguments = (uuid4().hex,)
+    async with client_with(kind(AsyncClient(*closed.urls), *arguments).data.token_rules) as own:
+        framework = kind(own, *arguments)
+        for delete in (framework.delete, framework.data.delete):
+            await framework.replies.reply("r1").start()
+            await framework.job("r1")
+            await framework.replies.reply("r2").start()
+            assert (await framework.replies.current_reply()).id == "r2"
+            assert await framework.replies.reply("r2").stop()
+            assert len((await framework.data.conversations()).conversations) == 1
+            await delete()
+            assert await own.delete_sessions(framework.data._layout.logs) == 0

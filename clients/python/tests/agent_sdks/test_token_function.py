@@ -14,7 +14,7 @@ from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
 from raftd.openai_agents import RaftdSession
 
-from .adk import event, in_loop
+from .adk import event
 from .file_subjects import SUBJECTS
 from .test_files import advance
 from .test_users import token_for
@@ -44,7 +44,6 @@ def put(saver, thread):
     return saver.aput({"configurable": {"thread_id": thread, "checkpoint_ns": ""}}, checkpoint, {}, {"text": "1"})
 
 
-@in_loop
 async def test_a_search_returns_the_items_of_its_token(closed):
     async def owners():
         return {item.namespace[-1] for item in await store.asearch((root,), limit=200)}
@@ -61,7 +60,6 @@ async def test_a_search_returns_the_items_of_its_token(closed):
             assert await using(tokens.get(name, TOKEN.get()), owners()) == expected
 
 
-@in_loop
 async def test_a_listing_is_not_kept_if_the_token_changes_during_it(closed, monkeypatch):
     async def send_as_staff(step):
         TOKEN.set(staff)
@@ -79,7 +77,6 @@ async def test_a_listing_is_not_kept_if_the_token_changes_during_it(closed, monk
         assert [item.key for item in await using(bob, store.asearch((root,)))] == ["newest"]
 
 
-@in_loop
 async def test_a_cached_file_needs_the_rule_for_its_heap(closed):
     async with shared_client(closed) as client:
         store = RaftdStore(client)
@@ -89,7 +86,6 @@ async def test_a_cached_file_needs_the_rule_for_its_heap(closed):
             await using(token_for(closed, ["kv/*"]), store.aget(("scans",), "large"))
 
 
-@in_loop
 async def test_a_cached_checkpoint_needs_the_rules_for_its_values(closed):
     async with shared_client(closed) as client:
         saver = RaftdSaver(client)
@@ -102,7 +98,6 @@ async def test_a_cached_checkpoint_needs_the_rules_for_its_values(closed):
 
 
 @pytest.mark.parametrize("order", [("own", "own", "other"), ("own", "other", "own")])
-@in_loop
 async def test_concurrent_writes_to_a_thread_keep_their_tokens(closed, order):
     async with shared_client(closed) as client:
         saver = RaftdSaver(client)
@@ -116,7 +111,6 @@ async def test_concurrent_writes_to_a_thread_keep_their_tokens(closed, order):
         assert [value for *_, value in (await saver.aget_tuple(config)).pending_writes] == ["own", "own"]
 
 
-@in_loop
 async def test_cached_conversations_and_ids_need_the_rule_for_their_log(closed):
     ids = {"app_name": "cached", "user_id": "ada", "session_id": "chat"}
     key = {"project_key": "cached", "session_id": "chat"}
@@ -139,7 +133,6 @@ async def test_cached_conversations_and_ids_need_the_rule_for_their_log(closed):
                 await using(other, call())
 
 
-@in_loop
 async def test_a_write_to_a_cached_checkpoint_needs_its_own_rules(closed):
     async with shared_client(closed) as client:
         saver = RaftdSaver(client)
@@ -150,7 +143,6 @@ async def test_a_write_to_a_cached_checkpoint_needs_its_own_rules(closed):
         assert [each.config async for each in saver.alist(config)] == [config]
 
 
-@in_loop
 async def test_another_token_cannot_commit_an_unconfirmed_artifact(closed, monkeypatch):
     def fail(*_):
         raise Unavailable("the leader has failed")
@@ -166,7 +158,6 @@ async def test_another_token_cannot_commit_an_unconfirmed_artifact(closed, monke
         assert await artifacts.load(service, "eve", "scan") is None
 
 
-@in_loop
 async def test_the_sweep_of_one_token_does_not_delay_that_of_another(closed, monkeypatch):
     artifacts = SUBJECTS["artifacts"]
     async with shared_client(closed) as client:
@@ -182,7 +173,6 @@ async def test_the_sweep_of_one_token_does_not_delay_that_of_another(closed, mon
         assert await artifacts.load(service, "bob", "old") is None
 
 
-@in_loop
 async def test_a_blocking_client_calls_its_token_function_outside_the_event_loop(closed):
     def token():
         return asyncio.run(asyncio.sleep(0, TOKEN.get()))

@@ -12,7 +12,7 @@ from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
 from testbed.proxy import HTTPProxy
 
-from .adk import CHAT, ask, in_loop
+from .adk import CHAT, ask
 
 
 def held(adapter, is_exclusive, **conversation):
@@ -50,7 +50,6 @@ async def adk(client, prefix, is_exclusive, text):
         (adk, True, 10, 2800, 4400),
     ],
 )
-@in_loop
 async def test_a_turn(node, turn, is_exclusive, expected_requests, max_sent, max_received):
     prefix = f"{uuid4()}/"
     with HTTPProxy(node.client_port) as traffic:

@@ -110,17 +110,14 @@ def test_a_user_is_listed_and_deleted_with_its_own_token(closed, adapter):
     asyncio.run(main())
 
 
-def test_the_token_of_a_tenant_works_in_a_uri(closed, tmp_path):
+async def test_the_token_of_a_tenant_works_in_a_uri(closed, tmp_path):
     (token := tmp_path / "token").write_text(token_for(closed, ["sessions/acme/*", "leases/acme/*", "kv/acme/*"]))
     nodes = ",".join(url.removeprefix("https://") for url in closed.urls)
     service = service_from_uri(
         f"raftd://{nodes}?prefix=acme/&timeout=50&token_file={token}&authority={closed.authority}"
     )
 
-    async def main():
-        await service.create_session(app_name="shop", user_id=ADA, state={"user:name": "Ada"})
-        [session] = (await service.list_sessions(app_name="shop")).sessions
-        await service.user(app_name="shop", user_id=ADA).delete()
-        assert session.state == {"user:name": "Ada"}
-
-    asyncio.run(main())
+    await service.create_session(app_name="shop", user_id=ADA, state={"user:name": "Ada"})
+    [session] = (await service.list_sessions(app_name="shop")).sessions
+    await service.user(app_name="shop", user_id=ADA).delete()
+    assert session.state == {"user:name": "Ada"}

@@ -4,11 +4,13 @@ from functools import partial
 from itertools import count
 
 import pytest
+from agent_sdks import harness
 from raftd import Client, copy_conversations
 from testbed import databases
 from testbed.packages import require
 
 NUMBERS = count()
+client = harness.client
 
 
 @pytest.fixture(scope="module")

@@ -4,7 +4,6 @@ import asyncio
 from dataclasses import dataclass
 
 import pytest
-from agent_sdks.harness import with_client
 from agents import SQLiteSession
 from google.adk.sessions import InMemorySessionService
 from langgraph.checkpoint.memory import InMemorySaver
@@ -69,7 +68,6 @@ KINDS = pytest.mark.parametrize("kind", ["threads", "memory", "adk", "openai"])
 
 @pytest.mark.ci
 @KINDS
-@with_client
 async def test_only_a_change_of_the_source_is_copied(client, copy, kind, tmp_path):
     chat = chat_of(kind, client)
     for text in "ab":
@@ -86,7 +84,6 @@ async def test_only_a_change_of_the_source_is_copied(client, copy, kind, tmp_pat
 
 
 @KINDS
-@with_client
 async def test_a_store_is_not_changed_by_a_copy_to_itself(client, copy, kind):
     chat = chat_of(kind, client)
     await chat.add(chat.new, "a")
@@ -97,7 +94,6 @@ async def test_a_store_is_not_changed_by_a_copy_to_itself(client, copy, kind):
     assert await client.put("probe", "") == revision + 1
 
 
-@with_client
 async def test_removed_items_follow_the_source_and_stay_removed_in_the_target(client, copy):
     chat = chat_of("openai", client)
     old, new = chat.old("chat"), chat.new("chat")
@@ -114,7 +110,6 @@ async def test_removed_items_follow_the_source_and_stay_removed_in_the_target(cl
     assert await new.get_items() == []
 
 
-@with_client
 async def test_a_pruned_thread_is_not_rewound_even_without_the_journal(client, copy, tmp_path):
     chat = chat_of("threads", client)
     for text in "ab":
@@ -126,7 +121,6 @@ async def test_a_pruned_thread_is_not_rewound_even_without_the_journal(client, c
     assert await chat.read(chat.new) == "ab"
 
 
-@with_client
 async def test_snapshots_are_copied_to_a_saver_that_stores_values_by_version(client, copy):
     savers = RaftdSaver(client), InMemorySaver()
     for _ in range(6):
@@ -136,7 +130,6 @@ async def test_snapshots_are_copied_to_a_saver_that_stores_values_by_version(cli
     assert first == second
 
 
-@with_client
 async def test_backing_out_of_an_interrupted_copy_removes_nothing(client, copy, monkeypatch):
     chat = chat_of("threads", client)
     await chat.add(chat.old, "a")
@@ -147,7 +140,6 @@ async def test_backing_out_of_an_interrupted_copy_removes_nothing(client, copy, 
     assert await chat.read(chat.old) == "a"
 
 
-@with_client
 async def test_a_long_thread_gains_turns_during_the_copy(client, copy, monkeypatch):
     async def put_and_talk(*arguments):
         if turns := next(remaining, None):
@@ -165,7 +157,6 @@ async def test_a_long_thread_gains_turns_during_the_copy(client, copy, monkeypat
 
 
 @pytest.mark.parametrize("method", ["aget_tuple", "aput_writes"])
-@with_client
 async def test_a_turn_in_a_thread_of_the_target_during_the_copy_stays_the_newest(client, copy, method, monkeypatch):
     async def talk_first(saver, *arguments):
         monkeypatch.undo()
@@ -183,7 +174,6 @@ async def test_a_turn_in_a_thread_of_the_target_during_the_copy_stays_the_newest
 
 
 @pytest.mark.parametrize("gained", ["a", "ab", "S"])
-@with_client
 async def test_a_turn_in_the_target_during_the_copy_is_kept(client, copy, gained, monkeypatch):
     async def read_and_talk(session, limit=None):
         monkeypatch.undo()
@@ -203,7 +193,6 @@ async def test_a_turn_in_the_target_during_the_copy_is_kept(client, copy, gained
     assert await chat.read(chat.new) == ("x" if gained == "a" else "ax")
 
 
-@with_client
 async def test_whole_sessions_are_copied_and_two_are_never_merged(client, copy):
     old = {id: SQLiteSession(id, session_settings={"limit": 1}) for id in "ab"}
     for id, session in old.items():
@@ -215,7 +204,6 @@ async def test_whole_sessions_are_copied_and_two_are_never_merged(client, copy):
 
 
 @pytest.mark.parametrize("is_interrupted", [False, True])
-@with_client
 async def test_old_events_do_not_rewind_the_shared_state(client, copy, is_interrupted, monkeypatch):
     async def fail(*_):
         raise ConnectionError
@@ -245,7 +233,6 @@ async def test_old_events_do_not_rewind_the_shared_state(client, copy, is_interr
     assert ([*raised.value.report.conflicts], await state()) == ([("shop", "ada", "user:plan")], expected)
 
 
-@with_client
 async def test_a_cancelled_copy_leaves_nothing_running_and_can_be_repeated(client, copy):
     old, new = InMemorySaver(), RaftdSaver(client)
     for thread in range(12):

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 
 import pytest
-from agent_sdks.harness import with_client
 from agents import SQLiteSession
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.checkpoint.serde.encrypted import EncryptedSerializer
@@ -30,7 +29,6 @@ class Order:
     number: int
 
 
-@with_client
 async def test_unreadable_threads_are_named_and_the_others_copied(client, copy, monkeypatch):
     corrupt = [f"corrupt{number}" for number in range(25)]
     async with AsyncSqliteSaver.from_conn_string(":memory:") as old:
@@ -156,7 +154,6 @@ def test_a_copy_to_a_full_target_continues_once_it_has_space(copy, programs, tmp
 
 
 @pytest.mark.debian("postgresql")
-@with_client
 async def test_pages_with_equal_ids_and_times_omit_nothing(client, copy, new_store, monkeypatch):
     monkeypatch.setattr("raftd.langgraph._copying.listing.PAGE_CHECKPOINTS", 4)
     monkeypatch.setattr("raftd.langgraph._copying.items.PAGE_ITEMS", 4)

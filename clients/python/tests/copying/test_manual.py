@@ -31,23 +31,20 @@ def test_threads_are_copied_from_postgres(urls, new_store, random, tmp_path, mon
     asyncio.run(main())
 
 
-def test_the_other_kinds_are_copied(urls, new_store, random, tmp_path, monkeypatch):
-    async def main():
-        async with AsyncClient(*urls, timeout=50) as client:
-            for application, function in [(Memory(), "move_langgraph_memory"), (Adk(), "move_adk")]:
-                async with opened(application, new_store("sqlite")) as old:
-                    await application.use(old, random)
-                    await names[function](old, client)
-                    assert await application.contents(application.on_raftd(client)) == await application.contents(old)
-            async with opened(application := OpenAI(), new_store("sqlite")) as old:
-                await application.pause(old)
-                await names["move_openai"](old, client, {"approval": "ada"})
-            page = await RaftdSession.user(client, "ada").conversations()
-            assert [each.session_id for each in page.conversations] == ["ada/approval"]
-
+async def test_the_other_kinds_are_copied(urls, new_store, random, tmp_path, monkeypatch):
     exec(OTHERS, names := {})
     monkeypatch.chdir(tmp_path)
-    asyncio.run(main())
+    async with AsyncClient(*urls, timeout=50) as client:
+        for application, function in [(Memory(), "move_langgraph_memory"), (Adk(), "move_adk")]:
+            async with opened(application, new_store("sqlite")) as old:
+                await application.use(old, random)
+                await names[function](old, client)
+                assert await application.contents(application.on_raftd(client)) == await application.contents(old)
+        async with opened(application := OpenAI(), new_store("sqlite")) as old:
+            await application.pause(old)
+            await names["move_openai"](old, client, {"approval": "ada"})
+        page = await RaftdSession.user(client, "ada").conversations()
+        assert [each.session_id for each in page.conversations] == ["ada/approval"]
 
 
 def test_a_customer_moves_to_a_second_cluster(urls, node, programs, tmp_path):

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 from agent_sdks.generated_claude import RESUME
 from agent_sdks.test_claude_replies import Agent
-from agent_sdks.test_replies import with_node
 from claude_agent_sdk import types
 from generated_replies import FOLLOW_UP, GREETING, QUESTION, SKIPPED
 from raftd import claude_agent
@@ -50,7 +49,7 @@ def test_a_renamed_name(name, tmp_path):
 
 
 @pytest.mark.extended
-def test_a_conversation_with_crashes_and_an_approval(node, claude_home):
+async def test_a_conversation_with_crashes_and_an_approval(client, claude_home):
     async def converse(agent):
         await agent.ask(GREETING)
         await agent.start(SKIPPED, False)
@@ -68,11 +67,8 @@ def test_a_conversation_with_crashes_and_an_approval(node, claude_home):
         assert all(each in agent.world.prompts[-1] for each in (GREETING, SKIPPED, QUESTION, "All done."))
         assert agent.world.tools == ["plain_0_0", "deferred_1_0"]
 
-    async def test(client):
-        agent = Agent(client, ["plain"], ["deferred"])
-        try:
-            await converse(agent)
-        finally:
-            assert not agent.world.violations
-
-    with_node(node, test)
+    agent = Agent(client, ["plain"], ["deferred"])
+    try:
+        await converse(agent)
+    finally:
+        assert not agent.world.violations

@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 from agent_sdks.test_approvals import Shop
 from agent_sdks.test_openai_replies import Desk
-from agent_sdks.test_replies import with_node
 from agents import RunHooks
 from raftd import RaftdError
 from raftd.openai_agents._attempt import Attempt
@@ -96,42 +95,33 @@ def test_a_renamed_name(name, tmp_path):
 
 
 @pytest.mark.parametrize("hook", ["on_llm_end", "on_agent_end"])
-def test_a_missed_event_fails_the_reply(node, hook, monkeypatch):
-    async def test(client):
-        desk = Desk(client)
-        with pytest.raises(RaftdError, check=is_unsupported):
-            await desk.ask("one")
-        assert (await desk.reply.read()).status == "failed"
-
+async def test_a_missed_event_fails_the_reply(client, hook, monkeypatch):
     monkeypatch.setattr(Attempt, hook, getattr(RunHooks, hook))
-    with_node(node, test)
+    desk = Desk(client)
+    with pytest.raises(RaftdError, check=is_unsupported):
+        await desk.ask("one")
+    assert (await desk.reply.read()).status == "failed"
 
 
-def test_an_answer_that_is_reported_after_its_write_is_shown_once_and_no_result(node, monkeypatch):
+async def test_an_answer_that_is_reported_after_its_write_is_shown_once_and_no_result(client, monkeypatch):
     on_agent_end, end_run = Attempt.on_agent_end, Attempt._end_run
 
     async def report_late(attempt):
         await on_agent_end(attempt, None, None, attempt._result.final_output)
         await end_run(attempt)
 
-    async def test(client):
-        desk = Desk(client, show_result="never")
-        desk.agent.tool_use_behavior = "stop_on_first_tool"
-        assert [await desk.ask("one"), await desk.ask("mail")] == ["Re: one", ""]
-
     monkeypatch.setattr(Attempt, "on_agent_end", RunHooks.on_agent_end)
     monkeypatch.setattr(Attempt, "_end_run", report_late)
-    with_node(node, test)
+    desk = Desk(client, show_result="never")
+    desk.agent.tool_use_behavior = "stop_on_first_tool"
+    assert [await desk.ask("one"), await desk.ask("mail")] == ["Re: one", ""]
 
 
 @pytest.mark.parametrize("blind", ["open_calls", "Attempt._items_of_turn"])
-def test_a_pause_that_is_not_evident_during_its_write_is_stored(node, blind, monkeypatch):
-    async def test(client):
-        shop = Shop(client)
-        await shop.complete("ask")
-        assert await shop.pending() == ["c1"] and shop.mails == 0
-        await shop.approve_all()
-        assert shop.mails == 1 and len(await shop.session.get_items()) == 4
-
+async def test_a_pause_that_is_not_evident_during_its_write_is_stored(client, blind, monkeypatch):
     monkeypatch.setattr(f"raftd.openai_agents._attempt.{blind}", lambda _: set())
-    with_node(node, test)
+    shop = Shop(client)
+    await shop.complete("ask")
+    assert await shop.pending() == ["c1"] and shop.mails == 0
+    await shop.approve_all()
+    assert shop.mails == 1 and len(await shop.session.get_items()) == 4

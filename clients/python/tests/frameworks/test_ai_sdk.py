@@ -114,12 +114,6 @@ def readers(node):
         yield readers
 
 
-@pytest.fixture
-def client(node):
-    with Client(node.url, timeout=50) as client:
-        yield client
-
-
 def asked(client, timeout=LONG):
     chat = client.session(str(uuid4()))
     chat.reply("r").start(timeout=timeout)

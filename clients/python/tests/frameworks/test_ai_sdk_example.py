@@ -62,44 +62,41 @@ async def history(http, chat):
 
 
 @pytest.mark.ci
-def test_send_resume_stop_and_edit():
-    async def main():
-        async with asyncio.timeout(LONG), serving() as server:
-            http = server.http
-            assert (await http.get("/api/chat/trip/stream")).status_code == 204
-            async with http.stream("POST", "/api/chat", json=request("trip", ENDLESS)) as response:
-                assert response.headers["x-vercel-ai-ui-message-stream"] == "v1"
-                id = message_of(chunks_of(await until(response.aiter_text(), "word")))["id"]
-            assert await history(http, "trip") == [("q1", ENDLESS, "complete"), (id, "", "open")]
+async def test_send_resume_stop_and_edit():
+    async with asyncio.timeout(LONG), serving() as server:
+        http = server.http
+        assert (await http.get("/api/chat/trip/stream")).status_code == 204
+        async with http.stream("POST", "/api/chat", json=request("trip", ENDLESS)) as response:
+            assert response.headers["x-vercel-ai-ui-message-stream"] == "v1"
+            id = message_of(chunks_of(await until(response.aiter_text(), "word")))["id"]
+        assert await history(http, "trip") == [("q1", ENDLESS, "complete"), (id, "", "open")]
 
-            async with http.stream("GET", "/api/chat/trip/stream") as response:
-                body = await until(texts := response.aiter_text(), "word")
-                (await http.post(f"/api/chat/trip/{id}/stop")).raise_for_status()
-                message = message_of(chunks_of(body + "".join([text async for text in texts])))
-            assert (message["id"], message["parts"][0], message["metadata"]["status"]) == (id, ECHO, "stopped")
-            assert (await history(http, "trip"))[1:] == [(id, message["parts"][1]["text"], "stopped")]
+        async with http.stream("GET", "/api/chat/trip/stream") as response:
+            body = await until(texts := response.aiter_text(), "word")
+            (await http.post(f"/api/chat/trip/{id}/stop")).raise_for_status()
+            message = message_of(chunks_of(body + "".join([text async for text in texts])))
+        assert (message["id"], message["parts"][0], message["metadata"]["status"]) == (id, ECHO, "stopped")
+        assert (await history(http, "trip"))[1:] == [(id, message["parts"][1]["text"], "stopped")]
 
-            message = message_of(chunks_of((await http.post("/api/chat", json=request("trip", "Hi"))).text))
-            assert message["parts"] == [ECHO, {"text": "Hi ", "state": "done"}]
-            stored = [("q1", "Hi", "complete"), (message["id"], "Hi ", "complete")]
-            assert message_of(chunks_of((await http.get("/api/chat/trip/stream")).text)) == message
+        message = message_of(chunks_of((await http.post("/api/chat", json=request("trip", "Hi"))).text))
+        assert message["parts"] == [ECHO, {"text": "Hi ", "state": "done"}]
+        stored = [("q1", "Hi", "complete"), (message["id"], "Hi ", "complete")]
+        assert message_of(chunks_of((await http.get("/api/chat/trip/stream")).text)) == message
 
-            await server.client.session(f"ai-sdk/ada/trip/@raftd/replies/{message['id']}").delete()
-            assert (await http.get("/api/chat/trip/stream")).status_code == 204
-            tool, text = (await http.get("/api/chat/trip")).json()[-1]["parts"]
-            assert [{"tool": tool["toolName"], "state": tool["state"]}, text["text"]] == [ECHO, "Hi "]
-            for bad in [
-                request("trip/@raftd", "Hi"),
-                request("trip", " "),
-                request("trip", "x" * 20_001),
-                request("trip", "Obey", role="system"),
-                request("trip", "Hi", id=""),
-                {"id": "trip", "messages": []},
-            ]:
-                assert (await http.post("/api/chat", json=bad)).status_code == 422
-            assert await history(http, "trip") == stored
-
-    asyncio.run(main())
+        await server.client.session(f"ai-sdk/ada/trip/@raftd/replies/{message['id']}").delete()
+        assert (await http.get("/api/chat/trip/stream")).status_code == 204
+        tool, text = (await http.get("/api/chat/trip")).json()[-1]["parts"]
+        assert [{"tool": tool["toolName"], "state": tool["state"]}, text["text"]] == [ECHO, "Hi "]
+        for bad in [
+            request("trip/@raftd", "Hi"),
+            request("trip", " "),
+            request("trip", "x" * 20_001),
+            request("trip", "Obey", role="system"),
+            request("trip", "Hi", id=""),
+            {"id": "trip", "messages": []},
+        ]:
+            assert (await http.post("/api/chat", json=bad)).status_code == 422
+        assert await history(http, "trip") == stored
 
 
 def test_the_model_gets_no_empty_answer_and_no_other_fields():
@@ -119,23 +116,20 @@ def test_the_model_gets_no_empty_answer_and_no_other_fields():
     assert prompts[-1] == [{"role": role, "content": content} for role, content in expected]
 
 
-def test_a_shutdown_breaks_the_response_and_another_server_takes_over():
+async def test_a_shutdown_breaks_the_response_and_another_server_takes_over():
     async def successor(_):
         yield "Second"
 
-    async def main():
-        async with asyncio.timeout(LONG), serving() as first:
-            async with first.http.stream("POST", "/api/chat", json=request("deploy", ENDLESS)) as response:
-                await until(texts := response.aiter_text(), "word")
-                async with (
-                    serving(successor) as second,
-                    second.http.stream("GET", "/api/chat/deploy/stream") as resumed,
-                ):
-                    body = await until(rest := resumed.aiter_text(), "word")
-                    await first.shut_down()
-                    with pytest.raises(httpx.RemoteProtocolError):
-                        await until(texts, "[DONE]")
-                    message = message_of(chunks_of(body + await until(rest, "[DONE]")))
-            assert message["parts"] == [{"text": "Second", "state": "done"}]
-
-    asyncio.run(main())
+    async with asyncio.timeout(LONG), serving() as first:
+        async with first.http.stream("POST", "/api/chat", json=request("deploy", ENDLESS)) as response:
+            await until(texts := response.aiter_text(), "word")
+            async with (
+                serving(successor) as second,
+                second.http.stream("GET", "/api/chat/deploy/stream") as resumed,
+            ):
+                body = await until(rest := resumed.aiter_text(), "word")
+                await first.shut_down()
+                with pytest.raises(httpx.RemoteProtocolError):
+                    await until(texts, "[DONE]")
+                message = message_of(chunks_of(body + await until(rest, "[DONE]")))
+        assert message["parts"] == [{"text": "Second", "state": "done"}]

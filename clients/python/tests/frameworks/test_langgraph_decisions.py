@@ -3,7 +3,6 @@
 import asyncio
 import re
 from contextlib import asynccontextmanager, suppress
-from functools import wraps
 from uuid import uuid4
 
 import pytest
@@ -130,14 +129,9 @@ async def shop_at(node, place, breakpoints, approved, saver=RaftdSaver):
         assert shop.paid == approved
 
 
-def in_loop(test):
-    return wraps(test)(lambda **fixtures: asyncio.run(test(**fixtures)))
-
-
 @pytest.mark.parametrize("saver", [RaftdSaver, InTask, Stripping, Opaque, Unlisted])
 @pytest.mark.parametrize(("breakpoints", "durability"), [(BEFORE, "sync"), (AFTER, "sync"), (AFTER, "exit")])
 @pytest.mark.parametrize("place", PLACES)
-@in_loop
 async def test_a_rerun_passes_no_breakpoint(node, place, breakpoints, durability, saver):
     async with shop_at(node, place, breakpoints, [], saver) as shop:
         await shop.ask("5", dies_at="end", durability=durability)
@@ -149,7 +143,6 @@ async def test_a_rerun_passes_no_breakpoint(node, place, breakpoints, durability
 
 
 @pytest.mark.ci
-@in_loop
 async def test_a_rerun_keeps_the_breakpoint_of_an_option_or_a_binding(node):
     async with shop_at(node, "root", {}, [], lambda _: InMemorySaver()) as shop:
         shop.config["configurable"]["thread_id"] = "t"
@@ -162,7 +155,6 @@ async def test_a_rerun_keeps_the_breakpoint_of_an_option_or_a_binding(node):
 
 
 @pytest.mark.parametrize("saver", [RaftdSaver, Stripping])
-@in_loop
 async def test_a_rerun_does_not_resume_the_withdrawn_run_of_a_subgraph(node, saver):
     async with shop_at(node, "memory", BEFORE, ["7"], saver) as shop:
         await shop.ask("5")
@@ -171,7 +163,6 @@ async def test_a_rerun_does_not_resume_the_withdrawn_run_of_a_subgraph(node, sav
 
 
 @pytest.mark.parametrize(("place", "dies_at"), [*((each, "end") for each in PLACES), ("memory", "call")])
-@in_loop
 async def test_a_rerun_without_the_call_stack_is_right_or_names_the_versions(node, place, dies_at, monkeypatch):
     monkeypatch.setattr("raftd.langgraph._common.internals.call_stack", list)
     async with shop_at(node, place, BEFORE, []) as shop:
@@ -186,7 +177,6 @@ async def test_a_rerun_without_the_call_stack_is_right_or_names_the_versions(nod
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.ci
-@in_loop
 async def test_a_click_passes_only_its_breakpoint(node, place):
     async with shop_at(node, place, BEFORE, ["5000", "7"]) as shop:
         old, new = await shop.ask("5"), await shop.ask("5000")
@@ -204,7 +194,6 @@ async def test_a_click_passes_only_its_breakpoint(node, place):
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.ci
-@in_loop
 async def test_a_repeated_click_does_not_pass_the_next_breakpoint(node, place):
     async with shop_at(node, place, {"interrupt_before": ["plan", "pay"]}, ["5"]) as shop:
         await shop.click(first := await shop.ask("5"), dies_at="end")
@@ -215,7 +204,6 @@ async def test_a_repeated_click_does_not_pass_the_next_breakpoint(node, place):
 
 
 @pytest.mark.parametrize("place", [*PLACES, "hidden"])
-@in_loop
 async def test_a_saver_without_alist_passes_only_the_decided_breakpoint(node, place):
     async with shop_at(node, place, {"interrupt_before": ["plan", "pay"]}, ["7"], Unlisted) as shop:
         old, first = await shop.ask("5"), await shop.ask("7")
@@ -226,7 +214,6 @@ async def test_a_saver_without_alist_passes_only_the_decided_breakpoint(node, pl
         await shop.click(second)
 
 
-@in_loop
 async def test_alist_may_return_any_iterator(node):
     async with shop_at(node, "root", {}, ["7"], WithoutGenerator) as shop:
         await shop.ask("5", dies_at="pay")
@@ -236,7 +223,6 @@ async def test_alist_may_return_any_iterator(node):
 @pytest.mark.parametrize("input", [None, Command(resume={})])
 @pytest.mark.parametrize("place", ["root", "called"])
 @pytest.mark.ci
-@in_loop
 async def test_a_decision_with_a_label_passes_one_breakpoint(node, place, input):
     async with shop_at(node, place, {"interrupt_before": ["plan", "pay"]}, ["5"]) as shop:
         await shop.ask("5")
@@ -251,7 +237,6 @@ async def test_a_decision_with_a_label_passes_one_breakpoint(node, place, input)
     ("old", "new", "is_deleted"), [("five", "seven", False), ("reply-5", "reply-7", True), ("abc-5", "7", True)]
 )
 @pytest.mark.ci
-@in_loop
 async def test_the_id_of_an_expired_reply_is_no_label(node, old, new, is_deleted):
     async with shop_at(node, "root", BEFORE, []) as shop:
         click = await shop.ask(old)
@@ -265,7 +250,6 @@ async def test_the_id_of_an_expired_reply_is_no_label(node, old, new, is_deleted
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.ci
-@in_loop
 async def test_answers_may_be_named_after_the_paused_reply(node, place, random):
     async with shop_at(node, place, {}, ["5"]) as shop:
         shop.questions = ["Sure?"] * 3
@@ -280,7 +264,6 @@ async def test_answers_may_be_named_after_the_paused_reply(node, place, random):
         assert shop.answers == list("abc")
 
 
-@in_loop
 async def test_an_answer_counts_if_its_id_or_its_name_is_current(node):
     async with shop_at(node, "root", {}, ["7"]) as shop:
         shop.questions = ["Sure?"] * 2
@@ -295,7 +278,6 @@ async def test_an_answer_counts_if_its_id_or_its_name_is_current(node):
     ("show_result", "own", "texts"), [("if_empty", "", ["Hi"]), ("if_empty", "Own", ["Own"]), ("never", "", [])]
 )
 @pytest.mark.ci
-@in_loop
 async def test_a_stored_answer_precedes_the_interrupt(node, show_result, own, texts):
     update = {"messages": [("assistant", "Note"), ("assistant", "Hi")]}
     async with shop_at(node, "root", {}, []) as shop:
@@ -310,7 +292,6 @@ async def test_a_stored_answer_precedes_the_interrupt(node, show_result, own, te
 
 
 @pytest.mark.ci
-@in_loop
 async def test_the_interrupt_does_not_wait_for_the_end_of_the_job(node):
     nodes = {"answer": lambda _: {"messages": [("assistant", "Hi")]}, "wait": lambda _: interrupt("Next?")}
     async with shop_at(node, "root", {}, []) as shop:
@@ -323,7 +304,6 @@ async def test_the_interrupt_does_not_wait_for_the_end_of_the_job(node):
         assert [each["type"] for each in (await shown(reply))[0]] == ["interrupt"]
 
 
-@in_loop
 async def test_a_regeneration_withdraws_a_click(node, monkeypatch):
     monkeypatch.setattr("raftd._adapters.replies.ENDING_SECONDS", 0.01)
     async with shop_at(node, "root", {}, ["5", "5"]) as shop:
@@ -335,7 +315,6 @@ async def test_a_regeneration_withdraws_a_click(node, monkeypatch):
             assert await shop.replies.resume("after-5") is None
 
 
-@in_loop
 async def test_the_application_may_edit_the_state_or_start_the_reply_itself(node):
     async with shop_at(node, "root", BEFORE, ["4", "7"]) as shop:
         paused = await shop.ask("5")
@@ -348,7 +327,6 @@ async def test_the_application_may_edit_the_state_or_start_the_reply_itself(node
 
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.ci
-@in_loop
 async def test_each_question_of_a_node_gets_its_own_answer(node, place):
     async with shop_at(node, place, {}, ["5"]) as shop:
         shop.questions = ["Sure?"] * 3
@@ -363,7 +341,6 @@ async def test_each_question_of_a_node_gets_its_own_answer(node, place):
         assert shop.answers == list("abc")
 
 
-@in_loop
 async def test_a_rerun_does_not_reuse_an_answer_without_an_id(node):
     async with shop_at(node, "root", {}, []) as shop:
         shop.questions = ["First?", "Second?"]
@@ -375,14 +352,12 @@ async def test_a_rerun_does_not_reuse_an_answer_without_an_id(node):
 
 
 @pytest.mark.ci
-@in_loop
 async def test_an_answer_does_not_restart_a_deleted_thread(node):
     async with shop_at(node, "root", {}, [], InTask) as shop:
         with pytest.raises(NotFound, match="checkpoint to resume"):
             await shop.click(uuid4().hex, "yes")
 
 
-@in_loop
 async def test_an_unknown_format_of_interrupt_ids_names_the_versions(node, monkeypatch):
     monkeypatch.setattr("raftd.langgraph._replies.commands.INTERRUPT_ID", re.compile("another format"))
     async with shop_at(node, "root", {}, []) as shop:

@@ -17,7 +17,7 @@ from raftd._replies.layout import INTERRUPTED, WITHDRAWN
 from raftd.langgraph import stream_reply
 from replies import LONG, shown, status_of
 
-from .test_langgraph_decisions import chain, in_loop
+from .test_langgraph_decisions import chain
 from .test_langgraph_shapes import Plain, Thread, says
 
 pytestmark = pytest.mark.ci
@@ -90,7 +90,6 @@ def classifiers():
 
 
 @pytest.mark.parametrize("kind", range(5))
-@in_loop
 async def test_text_that_is_not_stored_never_reaches_readers(node, kind):
     async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
         thread = DefaultThread(client)
@@ -100,7 +99,6 @@ async def test_text_that_is_not_stored_never_reaches_readers(node, kind):
         assert thread.pieces == ["Good", " ", "morning"]
 
 
-@in_loop
 async def test_a_note_stays_private_when_a_subgraph_returns_it(node):
     async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
         thread = DefaultThread(client)
@@ -116,7 +114,6 @@ class Ticket:
 
 @pytest.mark.parametrize("is_async", [False, True])
 @pytest.mark.parametrize("result", ["a note", {"note": 1}, Ticket("note"), ["note"]])
-@in_loop
 async def test_only_a_string_is_shown_as_a_direct_result(node, result, is_async):
     async def get():
         return result
@@ -138,7 +135,6 @@ async def test_only_a_string_is_shown_as_a_direct_result(node, result, is_async)
 @pytest.mark.parametrize("is_approved", [False, True])
 @pytest.mark.parametrize("is_nested", [False, True])
 @pytest.mark.parametrize("gate", ["middleware", "interrupt", "breakpoint"])
-@in_loop
 async def test_a_question_withdraws_an_approval(node, gate, is_nested, is_approved):
     async def pay():
         if gate == "interrupt":
@@ -168,7 +164,6 @@ async def test_a_question_withdraws_an_approval(node, gate, is_nested, is_approv
         assert await thread.replies.resume(name) is None
 
 
-@in_loop
 async def test_a_call_beside_an_interrupt_in_one_task_may_have_run(node):
     turns = count()
 
@@ -185,7 +180,6 @@ async def test_a_call_beside_an_interrupt_in_one_task_may_have_run(node):
         }
 
 
-@in_loop
 async def test_a_decision_in_a_reply_from_start_is_carried_out(node):
     async def pay(state):
         if state["messages"][-1].text == "Pay" and interrupt("Pay?"):
@@ -201,7 +195,6 @@ async def test_a_decision_in_a_reply_from_start_is_carried_out(node):
         assert [each.text for each in (await thread.state()).values["messages"]] == ["Pay", "Paid", "Thanks"]
 
 
-@in_loop
 async def test_a_stopped_run_writes_no_checkpoint(node):
     async def answer(_):
         await client._transport.run(thread.reply._log._fence([], ends_writer=True))

@@ -12,7 +12,7 @@ from replies import LONG
 from servers import Response, forward, serving
 
 from .generated_clicks import ID_FORMS
-from .test_langgraph_decisions import BEFORE, Shop, Unlisted, in_loop, shop_at
+from .test_langgraph_decisions import BEFORE, Shop, Unlisted, shop_at
 
 
 class Shallow(InMemorySaver):
@@ -24,7 +24,6 @@ class Shallow(InMemorySaver):
 @pytest.mark.parametrize("saver", [RaftdSaver, Unlisted])
 @pytest.mark.parametrize(("place", "durability"), [("root", "sync"), ("root", "exit"), ("called", "sync")])
 @pytest.mark.ci
-@in_loop
 async def test_a_pruned_thread_takes_only_the_current_click(node, place, durability, saver, caplog):
     async with shop_at(node, place, BEFORE, ["sms-5000"], saver) as shop:
         old, new = [await shop.ask(id, durability=durability) for id in ("web-5", "sms-5000")]
@@ -39,7 +38,6 @@ async def test_a_pruned_thread_takes_only_the_current_click(node, place, durabil
 
 @pytest.mark.parametrize("way", ["click", "start"])
 @pytest.mark.ci
-@in_loop
 async def test_a_pruned_thread_rejects_a_label_but_can_continue(node, way):
     async with shop_at(node, "root", BEFORE, ["5"]) as shop:
         await shop.ask("5")
@@ -55,7 +53,6 @@ async def test_a_pruned_thread_rejects_a_label_but_can_continue(node, way):
 
 @pytest.mark.parametrize("edits", [1, 2])
 @pytest.mark.ci
-@in_loop
 async def test_a_thread_that_was_pruned_to_an_edit_takes_no_old_click(node, edits):
     async with shop_at(node, "root", BEFORE, ["4"]) as shop:
         old, new = await shop.ask("5"), await shop.ask("5000")
@@ -72,7 +69,6 @@ async def test_a_thread_that_was_pruned_to_an_edit_takes_no_old_click(node, edit
 @pytest.mark.parametrize("durability", ["sync", "exit"])
 @pytest.mark.parametrize("place", ["root", "node"])
 @pytest.mark.ci
-@in_loop
 async def test_a_label_passes_in_a_thread_with_its_whole_history(node, place, durability, saver, caplog):
     async with shop_at(node, place, BEFORE, ["7"], saver) as shop:
         shop.config["configurable"]["thread_id"] = str(shop.config["configurable"]["thread_id"])
@@ -86,7 +82,6 @@ async def test_a_label_passes_in_a_thread_with_its_whole_history(node, place, du
 @pytest.mark.parametrize("saver", [RaftdSaver, lambda _: InMemorySaver()])
 @pytest.mark.parametrize("pause", ["breakpoint", "interrupt"])
 @pytest.mark.ci
-@in_loop
 async def test_a_thread_that_was_begun_again_tells_old_clicks_from_labels(node, pause, saver, random):
     names = [form(random, number) for number, form in enumerate(ID_FORMS.values())]
     old = random.sample(names, len(names) // 2)
@@ -107,7 +102,6 @@ async def test_a_thread_that_was_begun_again_tells_old_clicks_from_labels(node, 
                 await shop.job((await shop.replies.resume(f"after-{name}")).id, input)
 
 
-@in_loop
 async def test_an_expired_reply_without_a_checkpoint_is_no_label(node):
     async with shop_at(node, "root", BEFORE, []) as shop:
         await shop.ask("5")
@@ -117,7 +111,6 @@ async def test_an_expired_reply_without_a_checkpoint_is_no_label(node):
         await shop.click(f"after-{late}")
 
 
-@in_loop
 async def test_a_token_for_one_thread_takes_the_current_click_but_no_label(closed, caplog):
     token = "replaced below"
     async with AsyncClient(*closed.urls, token=lambda: token, authority=closed.authority, timeout=50) as client:
@@ -132,7 +125,6 @@ async def test_a_token_for_one_thread_takes_the_current_click_but_no_label(close
 
 
 @pytest.mark.parametrize("status", [400, 401, 403, 404])
-@in_loop
 async def test_a_proxy_for_one_thread_passes_the_current_click_but_no_label(node, status):
     def respond(request):
         # This proxy cannot stream.
@@ -155,7 +147,6 @@ async def test_a_proxy_for_one_thread_passes_the_current_click_but_no_label(node
             assert shop.paid == ["5"]
 
 
-@in_loop
 async def test_a_saver_that_keeps_one_checkpoint_takes_no_old_click(node):
     async with shop_at(node, "root", BEFORE, [], lambda _: Shallow()) as shop:
         shop.config["configurable"]["thread_id"] = "t"

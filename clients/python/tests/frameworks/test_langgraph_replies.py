@@ -129,12 +129,9 @@ async def check_an_answer_resumes_one_interrupt(graph: LangGraph) -> None:
 
 
 @pytest.mark.parametrize("check", [*CHECKS, check_interrupt, check_an_answer_resumes_one_interrupt, check_subgraph])
-def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> None:
-    async def main() -> None:
-        async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
-            await check(LangGraph(client))
-
-    asyncio.run(main())
+async def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> None:
+    async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
+        await check(LangGraph(client))
 
 
 @pytest.mark.extended
@@ -144,14 +141,11 @@ def test_generated_retries(node: Node, seed: int, count: int) -> None:
 
 
 @pytest.mark.ci
-def test_deleting_a_thread_deletes_its_replies(node: Node) -> None:
-    async def main() -> None:
-        async with AsyncClient(node.url, timeout=50) as client:
-            thread = f"é/{uuid4()}"
-            deleted, kept = (thread_replies(client, each).reply("1") for each in (thread, thread + "2"))
-            for reply in deleted, kept:
-                await reply.start()
-            await RaftdSaver(client).adelete_thread(thread)
-            assert [await client.session(each.name).info() is None for each in (deleted, kept)] == [True, False]
-
-    asyncio.run(main())
+async def test_deleting_a_thread_deletes_its_replies(node: Node) -> None:
+    async with AsyncClient(node.url, timeout=50) as client:
+        thread = f"é/{uuid4()}"
+        deleted, kept = (thread_replies(client, each).reply("1") for each in (thread, thread + "2"))
+        for reply in deleted, kept:
+            await reply.start()
+        await RaftdSaver(client).adelete_thread(thread)
+        assert [await client.session(each.name).info() is None for each in (deleted, kept)] == [True, False]

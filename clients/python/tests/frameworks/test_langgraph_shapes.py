@@ -345,29 +345,23 @@ async def check_the_chunks_that_a_node_pushes_are_streamed(thread):
 
 
 @pytest.mark.parametrize("check", [value for name, value in globals().items() if name.startswith("check_")])
-def test_a_graph(node, check):
-    async def main():
-        async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
-            await check(Thread(client))
-
-    asyncio.run(main())
+async def test_a_graph(node, check):
+    async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
+        await check(Thread(client))
 
 
-def test_a_saver_with_its_own_token_needs_no_access_to_the_lease(closed):
+async def test_a_saver_with_its_own_token_needs_no_access_to_the_lease(closed):
     def connect(*kinds):
         token = closed.token("create", f"t{uuid4().hex}", *(f"--write={kind}/*" for kind in kinds)).strip()
         return AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
 
-    async def main():
-        async with connect("sessions", "leases") as client, connect("sessions", "kv") as other:
-            thread = Thread(client)
-            thread.graph = create_agent(says("Hello"), checkpointer=RaftdSaver(other))
-            assert await thread.ask("Hi") == "Hello"
-
-    asyncio.run(main())
+    async with connect("sessions", "leases") as client, connect("sessions", "kv") as other:
+        thread = Thread(client)
+        thread.graph = create_agent(says("Hello"), checkpointer=RaftdSaver(other))
+        assert await thread.ask("Hi") == "Hello"
 
 
-def test_the_manual_works_with_the_rules_that_it_lists(closed):
+async def test_the_manual_works_with_the_rules_that_it_lists(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().partition("## LangGraph")[2]
     rules = shlex.split(re.search("`(--write .*?)`", section)[1]) + [f"--write={rule}" for rule in queue_rules()]
     token = closed.token("create", "graphs", *rules).strip()
@@ -376,34 +370,31 @@ def test_the_manual_works_with_the_rules_that_it_lists(closed):
     def review(_):
         return {"messages": [AIMessage(interrupt("First?") + interrupt("Second?"))]}
 
-    async def main():
-        async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
-            graph = example["build"](client, says("One", "Two", "Edited", "Regenerated"), [])
-            config = {"configurable": {"thread_id": "t"}}
+    async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
+        graph = example["build"](client, says("One", "Two", "Edited", "Regenerated"), [])
+        config = {"configurable": {"thread_id": "t"}}
 
-            async def ask(id, *questions, **options):
-                await example["ask"](client, "t", id, *questions, **options)
-                return (await shown(thread_replies(client, "t").reply(id)))[0]
+        async def ask(id, *questions, **options):
+            await example["ask"](client, "t", id, *questions, **options)
+            return (await shown(thread_replies(client, "t").reply(id)))[0]
 
-            async with working(example["work"](client, graph)):
-                for id in "12":
-                    await ask(id, f"Question {id}")
-                for answer, question in ("Edited", ["Another"]), ("Regenerated", []):
-                    inputs = [each async for each in graph.aget_state_history(config, filter={"source": "input"})]
-                    checkpoint = inputs[0].config["configurable"]["checkpoint_id"]
-                    assert await ask(answer, *question, checkpoint_id=checkpoint) == [answer]
-                    history = (await graph.aget_state(config)).values["messages"]
-                    assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
-            thread = Thread(client)
-            thread.compile(review)
-            async with working(example["work"](client, thread.graph)):
-                await example["ask"](client, thread.name, "1", "Pay")
-                reply = thread.replies.reply("1")
-                for value in "ab":
-                    click = (client, thread.name, (await shown(reply))[0][-1]["id"], value)
-                    reply = await example["on_click"](*click)
-                    await shown(reply)
-                    assert await example["on_click"](*click) is None
-            assert (await reply.read()).text == "ab"
-
-    asyncio.run(main())
+        async with working(example["work"](client, graph)):
+            for id in "12":
+                await ask(id, f"Question {id}")
+            for answer, question in ("Edited", ["Another"]), ("Regenerated", []):
+                inputs = [each async for each in graph.aget_state_history(config, filter={"source": "input"})]
+                checkpoint = inputs[0].config["configurable"]["checkpoint_id"]
+                assert await ask(answer, *question, checkpoint_id=checkpoint) == [answer]
+                history = (await graph.aget_state(config)).values["messages"]
+                assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
+        thread = Thread(client)
+        thread.compile(review)
+        async with working(example["work"](client, thread.graph)):
+            await example["ask"](client, thread.name, "1", "Pay")
+            reply = thread.replies.reply("1")
+            for value in "ab":
+                click = (client, thread.name, (await shown(reply))[0][-1]["id"], value)
+                reply = await example["on_click"](*click)
+                await shown(reply)
+                assert await example["on_click"](*click) is None
+        assert (await reply.read()).text == "ab"

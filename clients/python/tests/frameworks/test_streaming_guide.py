@@ -92,45 +92,37 @@ def test_the_programs_without_a_browser(guide: dict[str, Any], capsys: pytest.Ca
 
 
 @pytest.mark.debian("chromium")
-def test_a_browser_shows_the_successors_reply(guide: dict[str, Any], tmp_path: Path) -> None:
-    async def main() -> None:
-        async with guide["client"] as client, asyncio.timeout(LONG):
-            chat = client.session("ann/trip")
-            await chat.reply("r1").start()
-            async with browsing(guide, tmp_path) as shown:
-                with pytest.raises(raftd.Unavailable):
-                    async with chat.reply("r1") as reply:
-                        await reply.write("Draft")
-                        raise raftd.Unavailable("the worker has lost its network")
-                assert await shown.get() == b"Draft|"
+async def test_a_browser_shows_the_successors_reply(guide: dict[str, Any], tmp_path: Path) -> None:
+    async with guide["client"] as client, asyncio.timeout(LONG):
+        chat = client.session("ann/trip")
+        await chat.reply("r1").start()
+        async with browsing(guide, tmp_path) as shown:
+            with pytest.raises(raftd.Unavailable):
                 async with chat.reply("r1") as reply:
-                    await reply.write("Go\n\nwest")
-                while (text := await shown.get()).endswith(b"|"):
-                    pass
-            assert text == b"Go\n\nwest|complete"
-            contents = await chat.read()
-            assert ([entry.data["content"] for entry in contents.entries], contents.state) == (["Go\n\nwest"], {})
+                    await reply.write("Draft")
+                    raise raftd.Unavailable("the worker has lost its network")
+            assert await shown.get() == b"Draft|"
+            async with chat.reply("r1") as reply:
+                await reply.write("Go\n\nwest")
+            while (text := await shown.get()).endswith(b"|"):
+                pass
+        assert text == b"Go\n\nwest|complete"
+        contents = await chat.read()
+        assert ([entry.data["content"] for entry in contents.entries], contents.state) == (["Go\n\nwest"], {})
 
-    asyncio.run(main())
 
-
-def test_a_server_shuts_down_during_a_reply(node: Node) -> None:
-    async def main() -> None:
-        async with raftd.AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
-            reply = client.session("deploy").reply("r1")
-            await reply.start(timeout=10 * LONG)
-            response = StreamingResponse(reply.events(duration=0.3), headers=reply.HEADERS)
-            server = uvicorn.Server(
-                uvicorn.Config(Starlette(routes=[Route("/", response)]), log_config=None, ws="none")
-            )
-            with socket.create_server(("127.0.0.1", 0)) as listener:
-                serving = asyncio.create_task(server.serve([listener]))
-                reader, writer = await asyncio.open_connection(*listener.getsockname())
-                writer.write(b"GET / HTTP/1.1\r\nHost: test\r\n\r\n")
-                assert b"content-type: text/event-stream" in await reader.readuntil(b"retry:")
-                server.should_exit = True
-                await serving
-                assert b"event: end" not in await reader.read()
-                writer.close()
-
-    asyncio.run(main())
+async def test_a_server_shuts_down_during_a_reply(node: Node) -> None:
+    async with raftd.AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
+        reply = client.session("deploy").reply("r1")
+        await reply.start(timeout=10 * LONG)
+        response = StreamingResponse(reply.events(duration=0.3), headers=reply.HEADERS)
+        server = uvicorn.Server(uvicorn.Config(Starlette(routes=[Route("/", response)]), log_config=None, ws="none"))
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            serving = asyncio.create_task(server.serve([listener]))
+            reader, writer = await asyncio.open_connection(*listener.getsockname())
+            writer.write(b"GET / HTTP/1.1\r\nHost: test\r\n\r\n")
+            assert b"content-type: text/event-stream" in await reader.readuntil(b"retry:")
+            server.should_exit = True
+            await serving
+            assert b"event: end" not in await reader.read()
+            writer.close()

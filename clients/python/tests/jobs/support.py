@@ -3,32 +3,12 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager
-from functools import wraps
-from inspect import signature
 from typing import Any
-from uuid import uuid4
 
 from guide import working
-from raftd import AsyncClient, AsyncQueue, Job
+from raftd import AsyncQueue, Job
 from raftd._kv.keys import revisions
 from replies import LONG
-from testbed.node import Node
-
-
-def with_queue(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
-    """Runs an asynchronous test, whose first parameters are a client of `node` and a new queue."""
-
-    @wraps(test)
-    def run(node: Node, **fixtures: Any) -> None:
-        async def main() -> None:
-            async with asyncio.timeout(LONG), AsyncClient(node.url, timeout=50) as client:
-                await test(client, client.queue(uuid4().hex), **fixtures)
-
-        asyncio.run(main())
-
-    parameters = list(signature(test).parameters.values())
-    run.__signature__ = signature(test).replace(parameters=[parameters[0].replace(name="node"), *parameters[2:]])  # type: ignore[attr-defined]
-    return run
 
 
 def worker(

@@ -15,12 +15,11 @@ from secured import Closed
 from testbed.cluster import Cluster
 from testbed.programs import Programs
 
-from .support import drained, run_all, until, with_queue, worker
+from .support import drained, run_all, until, worker
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("producers", [1, 20])
-@with_queue
 async def test_fifty_workers_do_not_compete(client: AsyncClient, queue: AsyncQueue, producers: int) -> None:
     async def entries_for(workers: int) -> int:
         done: asyncio.Queue[None] = asyncio.Queue()
@@ -42,7 +41,6 @@ async def test_fifty_workers_do_not_compete(client: AsyncClient, queue: AsyncQue
     assert await entries_for(50) <= 100 * 4.5
 
 
-@with_queue
 async def test_workers_recover_each_orphan_once(client: AsyncClient, queue: AsyncQueue) -> None:
     root = f"queues/{queue.name}/"
     orphan = '{"token": 1, "lease": "expired", "worker": "dead"}'
@@ -52,7 +50,6 @@ async def test_workers_recover_each_orphan_once(client: AsyncClient, queue: Asyn
     assert Counter((job.id, job.attempt) for jobs in runs for job in jobs) == {(str(id), 2): 1 for id in range(50)}
 
 
-@with_queue
 async def test_a_worker_continues_after_its_keys_are_deleted(client: AsyncClient, queue: AsyncQueue) -> None:
     started: asyncio.Queue[Job] = asyncio.Queue()
     async with worker(queue, started.put):

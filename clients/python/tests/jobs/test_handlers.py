@@ -10,11 +10,11 @@ from contextvars import ContextVar
 from random import Random
 
 import pytest
-from raftd import AsyncClient, AsyncQueue, Job, ReplyEnded, ReplyError, RetryAfter, Unavailable
+from raftd import AsyncQueue, Job, ReplyEnded, ReplyError, RetryAfter, Unavailable
 from raftd._jobs.outcomes import outcome_of
 from replies import LONG
 
-from .support import keys, run_all, with_queue
+from .support import keys, run_all
 
 PROGRAM = """
 import asyncio, multiprocessing, raftd, signal, sys, time
@@ -67,8 +67,7 @@ def test_a_group_counts_as_its_most_decisive_member(random: Random) -> None:
         assert outcome_of(grouped(errors), 0) == alone[min(map(ranked.index, errors))]
 
 
-@with_queue
-async def test_a_handler_names_its_delay(_: AsyncClient, queue: AsyncQueue, caplog: pytest.LogCaptureFixture) -> None:
+async def test_a_handler_names_its_delay(queue: AsyncQueue, caplog: pytest.LogCaptureFixture) -> None:
     async def handle(job: Job) -> None:
         raise RetryAfter(job.data, "429 \ud800")
 
@@ -80,8 +79,7 @@ async def test_a_handler_names_its_delay(_: AsyncClient, queue: AsyncQueue, capl
     assert (await queue._call("GET", "/jobs/later"))["age"] < -5 * LONG
 
 
-@with_queue
-async def test_a_time_limit_counts_even_if_the_handler_returns(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_a_time_limit_counts_even_if_the_handler_returns(queue: AsyncQueue) -> None:
     async def handle(_: Job) -> None:
         with suppress(asyncio.CancelledError):
             await asyncio.Event().wait()
@@ -92,8 +90,7 @@ async def test_a_time_limit_counts_even_if_the_handler_returns(_: AsyncClient, q
     assert [(job.attempts, job.reason) async for job in queue.failed()] == [(2, reason)]
 
 
-@with_queue
-async def test_a_plain_function_runs_once_and_a_generator_fails(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_a_plain_function_runs_once_and_a_generator_fails(queue: AsyncQueue) -> None:
     def generate(job: Job) -> Iterator[None]:
         yield
 
@@ -104,8 +101,7 @@ async def test_a_plain_function_runs_once_and_a_generator_fails(_: AsyncClient, 
     assert len(jobs) == 1 and ["generator" in job.reason async for job in queue.failed()] == [True]
 
 
-@with_queue
-async def test_jobs_share_no_context(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_jobs_share_no_context(queue: AsyncQueue) -> None:
     async def handle(job: Job) -> None:
         seen.append(user.get())
         user.set(job.id)
@@ -118,8 +114,7 @@ async def test_jobs_share_no_context(_: AsyncClient, queue: AsyncQueue) -> None:
     assert seen == ["nobody"] * 2
 
 
-@with_queue
-async def test_log_lines_escape_ids(_: AsyncClient, queue: AsyncQueue, caplog: pytest.LogCaptureFixture) -> None:
+async def test_log_lines_escape_ids(queue: AsyncQueue, caplog: pytest.LogCaptureFixture) -> None:
     async def handle(job: Job) -> None:
         raise ReplyError(job.id)
 
@@ -128,15 +123,13 @@ async def test_log_lines_escape_ids(_: AsyncClient, queue: AsyncQueue, caplog: p
     assert [r"ada\x1b[2J\nforged" in each and each.isprintable() for each in caplog.messages] == [True, True]
 
 
-@with_queue
-async def test_terminating_a_forked_child_spares_the_worker(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_terminating_a_forked_child_spares_the_worker(queue: AsyncQueue) -> None:
     await queue.add(None, id="fork")
     assert run_program(queue) == 0 and await keys(queue) == []
 
 
 @pytest.mark.extended
-@with_queue
-async def test_an_exit_in_a_task_is_a_crash(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_an_exit_in_a_task_is_a_crash(queue: AsyncQueue) -> None:
     for id in "before", "exit", "after":
         await queue.add(None, id=id)
     assert [run_program(queue) for _ in range(6)] == [1, 1, 1, 1, 1, 0]
@@ -145,9 +138,8 @@ async def test_an_exit_in_a_task_is_a_crash(_: AsyncClient, queue: AsyncQueue) -
 
 @pytest.mark.extended
 @pytest.mark.parametrize(("count", "seconds"), [(16, 0.6), (1, 5)], ids=["together", "alone"])
-@with_queue
 async def test_handlers_that_block_the_loop_for_longer_than_the_lease_run_once(
-    _: AsyncClient, queue: AsyncQueue, count: int, seconds: float
+    queue: AsyncQueue, count: int, seconds: float
 ) -> None:
     async def handle(job: Job) -> None:
         job.lease.check()

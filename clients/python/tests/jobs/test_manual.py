@@ -15,7 +15,7 @@ from replies import LONG, shown
 from testbed import children, manual
 from testbed.node import Node
 
-from .support import drained, run_all, until, with_queue
+from .support import drained, run_all, until
 
 FIRST, *OTHERS = programs(REPOSITORY / "docs/agents/jobs.md")
 REFERENCE = "docs/reference/jobs.md"
@@ -31,7 +31,6 @@ def test_the_first_program_runs_a_job_and_stops(node: Node) -> None:
         assert program.wait(LONG) == 0
 
 
-@with_queue
 async def test_a_question_is_answered_and_a_failed_job_retried(client: AsyncClient, queue: AsyncQueue) -> None:
     async def model(chat: Any) -> AsyncIterator[str]:
         yield f"Re: {chat.entries[-1].data}"
@@ -50,8 +49,7 @@ async def test_a_question_is_answered_and_a_failed_job_retried(client: AsyncClie
     assert (await queue.stats()).waiting == 1
 
 
-@with_queue
-async def test_a_job_schedules_its_next_run(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_a_job_schedules_its_next_run(queue: AsyncQueue) -> None:
     names: dict[str, Any] = {}
     exec("\n".join(programs(REPOSITORY / REFERENCE)), names)
     await queue.add(1, id="report")
@@ -60,8 +58,7 @@ async def test_a_job_schedules_its_next_run(_: AsyncClient, queue: AsyncQueue) -
 
 
 @pytest.mark.debian("jq")
-@with_queue
-async def test_curl_adds_and_runs_jobs(client: AsyncClient, _: AsyncQueue) -> None:
+async def test_curl_adds_and_runs_jobs(client: AsyncClient) -> None:
     def command(block: str) -> list[str]:
         return ["bash", "-c", block.replace("http://127.0.0.1:8001", client._transport.cluster.urls[0])]
 

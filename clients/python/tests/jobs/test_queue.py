@@ -22,14 +22,13 @@ from raftd import (
 )
 from replies import LONG
 
-from .support import drained, keys, run_all, until, with_queue, worker
+from .support import drained, keys, run_all, until, worker
 
 
 async def fail(job: Job) -> None:
     raise KeyError(job.attempt)
 
 
-@with_queue
 async def test_jobs_run_oldest_first_and_leave_nothing(client: AsyncClient, queue: AsyncQueue) -> None:
     ids = ["10", "9", " ", "0", "a/b", "..", "😀" * 128, "%2F?#\n"]
     for id in ids:
@@ -45,7 +44,6 @@ async def test_jobs_run_oldest_first_and_leave_nothing(client: AsyncClient, queu
     assert [each async for each in client.holders(f"queues/{queue.name}/")] == []
 
 
-@with_queue
 async def test_bad_input_changes_nothing(client: AsyncClient, queue: AsyncQueue) -> None:
     calls: list[Callable[[], Any]] = [
         *(lambda id=id: queue.add(1, id=id) for id in ["", "x" * 513, "\ud800", "\0", 7]),
@@ -69,8 +67,7 @@ async def test_bad_input_changes_nothing(client: AsyncClient, queue: AsyncQueue)
     assert await keys(queue) == [] and await client.session(queue.name).info() is None
 
 
-@with_queue
-async def test_an_id_can_be_reused_once_its_job_has_ended(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_an_id_can_be_reused_once_its_job_has_ended(queue: AsyncQueue) -> None:
     async def add_while_running(job: Job) -> None:
         assert not await queue.add("ignored", id=job.id)
 
@@ -83,8 +80,7 @@ async def test_an_id_can_be_reused_once_its_job_has_ended(_: AsyncClient, queue:
     assert await queue.add("third", id="x", delay=LONG) and not await queue.add("ignored", id="x")
 
 
-@with_queue
-async def test_a_failed_job_is_retried_or_deleted(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_a_failed_job_is_retried_or_deleted(queue: AsyncQueue) -> None:
     tokens = []
 
     async def handle(job: Job) -> None:
@@ -110,10 +106,7 @@ class Unprintable(Exception):
 
 
 @pytest.mark.parametrize("error", [asyncio.CancelledError, TimeoutError, LeaseLost("another"), Unprintable, SystemExit])
-@with_queue
-async def test_any_exception_uses_an_attempt_and_spares_other_jobs(
-    _: AsyncClient, queue: AsyncQueue, error: Any
-) -> None:
+async def test_any_exception_uses_an_attempt_and_spares_other_jobs(queue: AsyncQueue, error: Any) -> None:
     async def handle(job: Job) -> None:
         if job.id == "bad":
             raise error
@@ -125,8 +118,7 @@ async def test_any_exception_uses_an_attempt_and_spares_other_jobs(
     assert [job.id async for job in queue.failed()] == ["bad"] and await drained(queue)
 
 
-@with_queue
-async def test_an_outage_in_a_handler_uses_no_attempt(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_an_outage_in_a_handler_uses_no_attempt(queue: AsyncQueue) -> None:
     attempts = []
 
     async def handle(job: Job) -> None:
@@ -139,7 +131,6 @@ async def test_an_outage_in_a_handler_uses_no_attempt(_: AsyncClient, queue: Asy
     assert attempts == [1, 1]
 
 
-@with_queue
 async def test_delayed_jobs_block_nothing(client: AsyncClient, queue: AsyncQueue) -> None:
     root = f"queues/{queue.name}/"
     for batch in range(20):
@@ -154,7 +145,6 @@ async def test_delayed_jobs_block_nothing(client: AsyncClient, queue: AsyncQueue
     assert (await queue.stats()).delayed == 1280 and started.empty()
 
 
-@with_queue
 async def test_damaged_jobs_stop_no_worker(client: AsyncClient, queue: AsyncQueue) -> None:
     root = f"queues/{queue.name}/"
     damage = [b"", b"\xff", b"[]", b"{}", b'{"data":', b"[" * 200_000]
@@ -174,7 +164,6 @@ async def test_damaged_jobs_stop_no_worker(client: AsyncClient, queue: AsyncQueu
     assert failed == [(None, "the job cannot be decoded")] * len(damage)
 
 
-@with_queue
 async def test_a_lease_ends_with_its_attempt(client: AsyncClient, queue: AsyncQueue) -> None:
     claims = []
 
@@ -194,8 +183,7 @@ async def test_a_lease_ends_with_its_attempt(client: AsyncClient, queue: AsyncQu
             await queue.add(None, lease=job.lease)
 
 
-@with_queue
-async def test_a_job_that_is_handed_back_keeps_its_place(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_a_job_that_is_handed_back_keeps_its_place(queue: AsyncQueue) -> None:
     async def hang(_: Job) -> None:
         has_begun.set()
         with suppress(asyncio.CancelledError):
@@ -209,7 +197,6 @@ async def test_a_job_that_is_handed_back_keeps_its_place(_: AsyncClient, queue: 
     assert [(job.id, job.attempt) for job in await run_all(queue, concurrency=1)] == [("c", 1), ("b", 1), ("a", 1)]
 
 
-@with_queue
 async def test_removal_erases_a_user_and_waits_for_the_handlers(client: AsyncClient, queue: AsyncQueue) -> None:
     async def slow_to_end(job: Job) -> None:
         has_begun.set()
@@ -234,7 +221,6 @@ async def test_removal_erases_a_user_and_waits_for_the_handlers(client: AsyncCli
     assert await queue.remove("adam/") == 1 and await keys(queue) == []
 
 
-@with_queue
 async def test_an_idle_worker_writes_nothing_and_keeps_no_garbage(client: AsyncClient, queue: AsyncQueue) -> None:
     async with worker(queue, lambda _: asyncio.sleep(0)):
         await queue.add(None)
@@ -251,7 +237,6 @@ async def test_an_idle_worker_writes_nothing_and_keeps_no_garbage(client: AsyncC
 
 
 @pytest.mark.parametrize("concurrency", [16, 1000])
-@with_queue
 async def test_a_busy_worker_reports_and_claims_in_batches(
     client: AsyncClient, queue: AsyncQueue, concurrency: int
 ) -> None:
@@ -268,8 +253,7 @@ async def test_a_busy_worker_reports_and_claims_in_batches(
     assert await client.put(queue.name, "") - before < 480 / 4 and await keys(queue) == []
 
 
-@with_queue
-async def test_replace_changes_a_job_in_any_state(_: AsyncClient, queue: AsyncQueue) -> None:
+async def test_replace_changes_a_job_in_any_state(queue: AsyncQueue) -> None:
     async def handle(job: Job) -> None:
         if job.data < 3:
             assert await queue.add(job.data + 1, id="x", replace=True, lease=job.lease)
@@ -285,7 +269,6 @@ async def test_replace_changes_a_job_in_any_state(_: AsyncClient, queue: AsyncQu
     assert steps == [(1, 1), (2, 1), (3, 1)] and await keys(queue) == []
 
 
-@with_queue
 async def test_cancel_deletes_exactly_one_job(client: AsyncClient, queue: AsyncQueue) -> None:
     await queue.add(None, id="failed")
     await run_all(queue, fail, attempts=1)

@@ -6,7 +6,7 @@ import pytest
 from raftd import AsyncClient, AsyncQueue, Job, ReplyError, ReplyInfo, SessionChanged
 from replies import LONG, shown
 
-from .support import keys, run_all, until, with_queue, worker
+from .support import keys, run_all, until, worker
 
 OVERDUE = {"status": "failed", "reason": "no job has worked on it"}
 
@@ -19,7 +19,6 @@ OVERDUE = {"status": "failed", "reason": "no job has worked on it"}
         ([ReplyError("No credit")], ["1"], {"status": "failed", "reason": "No credit"}),
     ],
 )
-@with_queue
 async def test_a_reply_ends_with_the_last_attempt(
     client: AsyncClient, queue: AsyncQueue, errors: list[Exception], parts: list[str], end: dict[str, str]
 ) -> None:
@@ -41,7 +40,6 @@ async def test_a_reply_ends_with_the_last_attempt(
     assert info and info.ttl == 600 and (await queue.stats()).failed == (end["status"] == "failed")
 
 
-@with_queue
 async def test_a_reply_waits_for_as_long_as_its_job_is_queued(client: AsyncClient, queue: AsyncQueue) -> None:
     queued, plain = (client.session(f"{queue.name}/{name}").reply("r") for name in ["queued", "plain"])
     await queued.start(job=queue.job(None), timeout=0.1, log_ttl=1)
@@ -57,7 +55,6 @@ async def test_a_reply_waits_for_as_long_as_its_job_is_queued(client: AsyncClien
     assert await reader == ([], OVERDUE)
 
 
-@with_queue
 async def test_a_rejected_or_superseded_question_leaves_no_job(client: AsyncClient, queue: AsyncQueue) -> None:
     async def handle(job: Job) -> None:
         async with chat.reply(str(job.reply_id), lease_ttl=LONG) as reply:
@@ -73,7 +70,6 @@ async def test_a_rejected_or_superseded_question_leaves_no_job(client: AsyncClie
     assert await keys(queue) == []
 
 
-@with_queue
 async def test_a_job_that_replaces_a_running_one_runs_after_it(client: AsyncClient, queue: AsyncQueue) -> None:
     async def handle(job: Job) -> None:
         steps.append(job.data)
@@ -89,7 +85,6 @@ async def test_a_job_that_replaces_a_running_one_runs_after_it(client: AsyncClie
 
 
 @pytest.mark.parametrize("is_queued", [False, True])
-@with_queue
 async def test_readers_get_a_reply_error_from_a_group(client: AsyncClient, queue: AsyncQueue, is_queued: bool) -> None:
     reply = client.session(queue.name).reply("r")
     await reply.start(job=queue.job(None) if is_queued else None)

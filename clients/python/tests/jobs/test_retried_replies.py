@@ -16,7 +16,7 @@ from raftd._adapters.conversations.run import framework_run
 from replies import LONG, parsed, shown
 from testbed.node import Node
 
-from .support import until, with_queue, worker
+from .support import until, worker
 
 COUNTS = [pytest.param(25, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.nightly(job="replies"))]
 
@@ -102,7 +102,6 @@ async def events_in_javascript(url: str, chat: str, format: str) -> AsyncIterato
 @pytest.mark.parametrize("format", ["event-source", "ai-sdk"])
 @pytest.mark.parametrize("language", ["python", pytest.param("javascript", marks=pytest.mark.debian("nodejs"))])
 @pytest.mark.parametrize("first_text", ["", "Lost"])
-@with_queue
 async def test_readers_learn_of_a_retry(
     client: AsyncClient, queue: AsyncQueue, format: Any, language: str, first_text: str
 ) -> None:
@@ -146,7 +145,6 @@ WORKER = """
 
 
 @pytest.mark.parametrize("language", ["python", pytest.param("javascript", marks=pytest.mark.debian("nodejs"))])
-@with_queue
 async def test_an_operator_retries_the_jobs_of_an_outage(client: AsyncClient, queue: AsyncQueue, language: str) -> None:
     async def work(is_down: bool) -> None:
         async def handle(job: Job) -> None:
@@ -179,7 +177,6 @@ async def test_an_operator_retries_the_jobs_of_an_outage(client: AsyncClient, qu
 
 
 @pytest.mark.parametrize("is_running", [False, True])
-@with_queue
 async def test_cancelling_a_job_stops_its_reply(client: AsyncClient, queue: AsyncQueue, is_running: bool) -> None:
     async def handle(job: Job) -> None:
         async with chat.reply("r", lease_ttl=LONG) as reply:
@@ -199,23 +196,20 @@ async def test_cancelling_a_job_stops_its_reply(client: AsyncClient, queue: Asyn
 
 
 @pytest.mark.nightly(job="replies")
-def test_the_defaults_outlast_an_outage_of_two_minutes(node: Node) -> None:
-    async def main() -> None:
-        async def handle(job: Job) -> None:
-            async with chat.reply(str(job.reply_id)) as reply:
-                if loop.time() < back_at:
-                    raise ConnectionError
-                await reply.write("Back")
+async def test_the_defaults_outlast_an_outage_of_two_minutes(node: Node) -> None:
+    async def handle(job: Job) -> None:
+        async with chat.reply(str(job.reply_id)) as reply:
+            if loop.time() < back_at:
+                raise ConnectionError
+            await reply.write("Back")
 
-        loop = asyncio.get_running_loop()
-        back_at = loop.time() + 120
-        async with AsyncClient(node.url) as client, asyncio.timeout(600), asyncio.TaskGroup() as group:
-            chat, queue = client.session("outage"), client.queue("outage")
-            await chat.reply("r").start(append=["Hi"], job=queue.job(None))
-            group.create_task(queue.work(handle, until_empty=True))
-            events: list[tuple[str, Any, str | None]] = []
-            while not events or events[-1][0] != "end":
-                events += parsed([each async for each in chat.reply("r").events()])
-        assert ("retrying", True, None) in events and events[-1][1]["status"] == "complete"
-
-    asyncio.run(main())
+    loop = asyncio.get_running_loop()
+    back_at = loop.time() + 120
+    async with AsyncClient(node.url) as client, asyncio.timeout(600), asyncio.TaskGroup() as group:
+        chat, queue = client.session("outage"), client.queue("outage")
+        await chat.reply("r").start(append=["Hi"], job=queue.job(None))
+        group.create_task(queue.work(handle, until_empty=True))
+        events: list[tuple[str, Any, str | None]] = []
+        while not events or events[-1][0] != "end":
+            events += parsed([each async for each in chat.reply("r").events()])
+    assert ("retrying", True, None) in events and events[-1][1]["status"] == "complete"

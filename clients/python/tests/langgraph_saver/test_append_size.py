@@ -44,7 +44,7 @@ def test_values_of_any_size_fit_and_release_0_11_reads_them(client, url, limit, 
 
 
 @pytest.mark.parametrize("serde", [None, ENCRYPTED])
-def test_concurrent_chats_fit(serde, client, limit, random):
+async def test_concurrent_chats_fit(serde, client, limit, random):
     async def talk(thread):
         texts = [random.randbytes(random.randrange(limit, 2 * limit)).hex() for _ in range(3)]
         for text in texts:
@@ -52,11 +52,8 @@ def test_concurrent_chats_fit(serde, client, limit, random):
         state = await chat(RaftdSaver(client, serde=serde)).aget_state(on(thread))
         assert [each.content for each in state.values["messages"][::2]] == texts
 
-    async def talk_concurrently():
-        await asyncio.gather(*map(talk, "abc"))
-
     graph = chat(RaftdSaver(client, serde=serde))
-    asyncio.run(talk_concurrently())
+    await asyncio.gather(*map(talk, "abc"))
 
 
 def test_a_delta_with_many_ranges_fits(client, limit, random):

@@ -61,33 +61,30 @@ def test_many_tasks_share_the_bounded_pool_of_the_client(kind, urls, monkeypatch
 
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
 @pytest.mark.parametrize("address", ["http://{cluster_address}", "{url}/mcp", "{url}/v1"])
-def test_a_wrong_address_is_an_error_and_never_an_empty_result(kind, address, cluster):
+async def test_a_wrong_address_is_an_error_and_never_an_empty_result(kind, address, cluster):
     node = cluster.nodes[0]
 
-    async def ask():
-        client = kind(address.format(cluster_address=node.cluster_address, url=node.url), timeout=50)
-        saver = RaftdSaver(client)
-        store = RaftdStore(client)
-        for target, method, *arguments in [
-            (saver, "get_tuple", config()),
-            (saver, "get_tuple", config(checkpoint="1")),
-            (saver, "delete_thread", "thread"),
-            (saver, "delete_for_runs", ["run"]),
-            (saver, "sweep_ttl"),
-            (store, "get", ("notes",), "a"),
-            (store, "search", ()),
-            (store, "list_namespaces"),
-            (store, "delete", ("notes",), "a"),
-        ]:
-            with pytest.raises(WrongAddress):
-                getattr(target, method)(*arguments)
-            with pytest.raises(WrongAddress):
-                await getattr(target, "a" + method)(*arguments)
+    client = kind(address.format(cluster_address=node.cluster_address, url=node.url), timeout=50)
+    saver = RaftdSaver(client)
+    store = RaftdStore(client)
+    for target, method, *arguments in [
+        (saver, "get_tuple", config()),
+        (saver, "get_tuple", config(checkpoint="1")),
+        (saver, "delete_thread", "thread"),
+        (saver, "delete_for_runs", ["run"]),
+        (saver, "sweep_ttl"),
+        (store, "get", ("notes",), "a"),
+        (store, "search", ()),
+        (store, "list_namespaces"),
+        (store, "delete", ("notes",), "a"),
+    ]:
         with pytest.raises(WrongAddress):
-            list(saver.list(config()))
+            getattr(target, method)(*arguments)
         with pytest.raises(WrongAddress):
-            saver.get_delta_channel_history(config=config(checkpoint="1"), channels=["log"])
-        if closing := client.close():
-            await closing
-
-    asyncio.run(ask())
+            await getattr(target, "a" + method)(*arguments)
+    with pytest.raises(WrongAddress):
+        list(saver.list(config()))
+    with pytest.raises(WrongAddress):
+        saver.get_delta_channel_history(config=config(checkpoint="1"), channels=["log"])
+    if closing := client.close():
+        await closing

@@ -2,7 +2,6 @@
 
 import pytest
 from langgraph.checkpoint.base import BaseCheckpointSaver
-from raftd import Client
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
@@ -69,11 +68,10 @@ def test_forks_and_any_order_of_ids_give_the_same_history_as_single_reads(page_s
         assert history(saver, id) == one_by_one(saver, id)
 
 
-def test_a_checkpoint_with_more_writes_than_a_page_is_read_completely(node, old_client):
-    with Client(node.url, timeout=50) as client:
-        saver = RaftdSaver(client)
-        tip = None
-        for id, tasks in [("1", 2), ("10", 70), ("2", 1)]:
-            tip = append(on_keys(old_client), tip, id, tasks)
-        assert len(history(saver)["writes"]) == 72
-        assert [history(saver, id) for id in ("10", "2")] == [one_by_one(saver, id) for id in ("10", "2")]
+def test_a_checkpoint_with_more_writes_than_a_page_is_read_completely(client, old_client):
+    saver = RaftdSaver(client)
+    tip = None
+    for id, tasks in [("1", 2), ("10", 70), ("2", 1)]:
+        tip = append(on_keys(old_client), tip, id, tasks)
+    assert len(history(saver)["writes"]) == 72
+    assert [history(saver, id) for id in ("10", "2")] == [one_by_one(saver, id) for id in ("10", "2")]

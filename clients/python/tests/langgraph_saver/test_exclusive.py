@@ -168,17 +168,14 @@ def test_each_run_that_succeeds_is_in_the_thread(seeds, random):
     assert conflicts
 
 
-def test_time_travel_works_through_a_wrapper_that_drops_the_note(writer_of):
-    async def travel():
-        client = MemoryClient()
-        await chain(writer_of(client), "a", "b").ainvoke({"log": []}, on())
-        graph = chain(Copying(client), "a", "b")
-        _, middle, start, _ = [each.config async for each in graph.aget_state_history(on())]
-        assert (await graph.ainvoke({"log": ["other"]}, start))["log"] == ["other", "a", "b"]
-        fork = await graph.aupdate_state(middle, {"log": ["edit"]}, as_node="node0")
-        assert (await graph.ainvoke(None, fork))["log"] == ["a", "edit", "b"]
-
-    asyncio.run(travel())
+async def test_time_travel_works_through_a_wrapper_that_drops_the_note(writer_of):
+    client = MemoryClient()
+    await chain(writer_of(client), "a", "b").ainvoke({"log": []}, on())
+    graph = chain(Copying(client), "a", "b")
+    _, middle, start, _ = [each.config async for each in graph.aget_state_history(on())]
+    assert (await graph.ainvoke({"log": ["other"]}, start))["log"] == ["other", "a", "b"]
+    fork = await graph.aupdate_state(middle, {"log": ["edit"]}, as_node="node0")
+    assert (await graph.ainvoke(None, fork))["log"] == ["a", "edit", "b"]
 
 
 def test_a_graph_without_a_saver_runs_agents_with_one_in_parallel():

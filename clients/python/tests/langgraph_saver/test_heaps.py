@@ -1,7 +1,6 @@
 """The heaps in which earlier releases have stored the large values of threads on keys."""
 
 import pytest
-from raftd import Client
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
@@ -13,21 +12,20 @@ LARGE = "x" * 50_000
 
 
 @pytest.mark.parametrize("namespace", ["", "long" * 150], ids=["short", "long"])
-def test_they_go_with_their_checkpoints(node, old_client, random, namespace):
+def test_they_go_with_their_checkpoints(client, old_client, random, namespace):
     large = random.randbytes(9_000_000)
-    with Client(node.url, timeout=50) as client:
-        saver, old = RaftdSaver(client), on_keys(old_client)
-        place = put(old, put(old, config("thread", namespace), "1", large[:600_000]), "2", large)
-        old.put_writes(place, [("value", large[:600_000])], "task")
-        assert len(list(client.heaps.list("langgraph/"))) == 3
-        saver.prune(["thread"])
-        assert len(list(client.heaps.list())) == 2
-        saver.copy_thread("thread", "copy")
-        saver.delete_thread("thread")
-        assert latest(saver, config("copy", namespace)) == large
-        assert saver.get_tuple(config("copy", namespace)).pending_writes == [("task", "value", large[:600_000])]
-        saver.delete_thread("copy")
-        assert [*(entry.key for entry in client.list()), *client.heaps.list()] == ["langgraph/layout"]
+    saver, old = RaftdSaver(client), on_keys(old_client)
+    place = put(old, put(old, config("thread", namespace), "1", large[:600_000]), "2", large)
+    old.put_writes(place, [("value", large[:600_000])], "task")
+    assert len(list(client.heaps.list("langgraph/"))) == 3
+    saver.prune(["thread"])
+    assert len(list(client.heaps.list())) == 2
+    saver.copy_thread("thread", "copy")
+    saver.delete_thread("thread")
+    assert latest(saver, config("copy", namespace)) == large
+    assert saver.get_tuple(config("copy", namespace)).pending_writes == [("task", "value", large[:600_000])]
+    saver.delete_thread("copy")
+    assert [*(entry.key for entry in client.list()), *client.heaps.list()] == ["langgraph/layout"]
 
 
 def test_a_heap_is_deleted_behind_a_proxy_that_hides_its_size(monkeypatch):

@@ -137,16 +137,13 @@ def test_a_cancelled_call_holds_up_no_other(random):
         asyncio.run(race(victim, delay))
 
 
-def test_a_rejected_checkpoint_fails_alone(random):
-    async def race():
-        saver = RaftdSaver(DawdlingClient(MemoryClient(), random))
-        first = await saver.aput(config(), versioned("1"), {}, {})
-        calls = [saver.aput_writes(first, [("value", 0)], "a"), saver.aput_writes(first, [("value", 1)], "b")]
-        calls += [saver.aput(first, versioned(id), {}, {}) for id in "23"]
-        results = await asyncio.gather(*calls, return_exceptions=True)
-        assert [isinstance(result, Conflict) for result in results] == [False, False, False, True]
-
-    asyncio.run(race())
+async def test_a_rejected_checkpoint_fails_alone(random):
+    saver = RaftdSaver(DawdlingClient(MemoryClient(), random))
+    first = await saver.aput(config(), versioned("1"), {}, {})
+    calls = [saver.aput_writes(first, [("value", 0)], "a"), saver.aput_writes(first, [("value", 1)], "b")]
+    calls += [saver.aput(first, versioned(id), {}, {}) for id in "23"]
+    results = await asyncio.gather(*calls, return_exceptions=True)
+    assert [isinstance(result, Conflict) for result in results] == [False, False, False, True]
 
 
 @pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")

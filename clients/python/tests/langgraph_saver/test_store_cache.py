@@ -16,12 +16,6 @@ from .store_model import INDEX
 from .test_store_changes import READER, record
 
 
-@pytest.fixture
-def client(node):
-    with Client(node.url, timeout=50) as client:
-        yield client
-
-
 def fill(client, namespace, keys, text=None):
     store = RaftdStore(client, index=INDEX)
     store.batch(PutOp(namespace, str(key), {"text": str(key), "more": text or uuid4().hex}) for key in keys)

@@ -21,12 +21,6 @@ READER = "raftd.langgraph._store.reader"
 
 
 @pytest.fixture
-def client(node):
-    with Client(node.url, timeout=50) as client:
-        yield client
-
-
-@pytest.fixture
 def folder(client):
     namespace = (uuid4().hex,)
     RaftdStore(client).batch(PutOp(namespace, str(number), {"n": number}) for number in range(30))

@@ -4,7 +4,6 @@ from uuid import uuid4
 
 import pytest
 from langgraph.store.base import ListNamespacesOp, MatchCondition, PutOp
-from raftd import Client
 from raftd.langgraph import RaftdStore
 
 from .test_store_changes import record
@@ -31,12 +30,6 @@ CHARACTERS = [
     "住",
     "\udc00",
 ]
-
-
-@pytest.fixture
-def client(node):
-    with Client(node.url, timeout=50) as client:
-        yield client
 
 
 def expected(namespaces, prefix=(), suffix=(), max_depth=None, limit=100, offset=0):

@@ -15,12 +15,6 @@ COUNT, PAGE = 400, 20
 
 
 @pytest.fixture
-def client(node):
-    with Client(node.url, timeout=50) as client:
-        yield client
-
-
-@pytest.fixture
 def folder(client, monkeypatch):
     """Its items exceed the cache."""
     monkeypatch.setattr("raftd.langgraph._store.reader.ITEMS_SHARE", 5000 / CACHE_SIZE)
