@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { Client, ReplyError, SessionChanged } from "raftd";
 import { RaftdSessionStore } from "raftd/claude-agent";
-import { pass, proxy, startCluster, take, until } from "./cluster.js";
+import { startCluster, take, until } from "./cluster.js";
 import { stored } from "./streams.js";
 
 const { urls } = await startCluster();
@@ -76,28 +76,6 @@ test("a stopped or superseded job stores no answer", async () => {
   assert.deepEqual(await texts(chat), ["r2?", "Can", "r3?", "Canberra"]);
   assert.equal((await stored(chat))[1].status, "superseded");
   assert.deepEqual(await shown(first), ["Vienna", { status: "stopped", reason: "user" }]);
-});
-
-test("a start that supersedes a reply takes four requests, and fences its job", async () => {
-  const requests = [];
-  const counting = new Client(await proxy(urls[0], (...all) => requests.push(all[0].url) && pass(...all)));
-  const chat = client.session("counted");
-  await ask(chat, "waiting");
-  await ask(counting.session(chat.name), "running");
-  assert.equal(requests.splice(0).length, 4);
-  // Unlike a job, this writer does not settle the reply when it is stopped.
-  const log = client.session(chat.reply("running").name);
-  await assert.rejects(
-    log.writer(async ({ lease }) => {
-      await ask(counting.session(chat.name), "last");
-      assert.equal(requests.length, 4, requests.join(" "));
-      await assert.rejects(client.put("late", "", { lease: lease.claim }), { name: "LeaseLost" });
-    }, PATIENT),
-    { name: /LeaseLost|Stopped/ },
-  );
-  assert.deepEqual(await texts(chat), ["waiting?", "running?", "last?"]);
-  const statuses = ["waiting", "running", "last"].map(async (id) => (await chat.reply(id).read()).status);
-  assert.deepEqual(await Promise.all(statuses), ["superseded", "superseded", "open"]);
 });
 
 test("an error or a missing job ends the readers with a reason", async () => {

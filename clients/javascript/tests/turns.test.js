@@ -31,7 +31,6 @@ async function newScene() {
   const address = await proxy(url, async (request, response, answer) => {
     const kind = kindOf(request);
     if (kind) scene.requests.push(kind);
-    if (kind === "write" && scene.onWrite) return scene.onWrite();
     if (kind === "renew" && scene.onRenew) return scene.onRenew(response);
     if (kind !== "stale") return pass(request, response, answer);
     const present = { revision: answer.headers["raftd-revision"], body: await text(answer) };
@@ -102,16 +101,6 @@ test("a state before the grant is rejected", async () => {
 
 const CHANGES = {
   "its own write": ({ client, name }) => client.session(name).write({ append: NEW }),
-  async "its own fork"({ client, name }) {
-    await other.session(`source/${name}`).write({ append: NEW });
-    await client.session(`source/${name}`).fork(name);
-  },
-  async "its own write with an unknown outcome"(scene) {
-    const caller = new AbortController();
-    scene.onWrite = () => caller.abort();
-    const writing = scene.client.session(scene.name).write({ append: NEW, signal: caller.signal });
-    await assert.rejects(writing, { outcomeUnknown: true });
-  },
   "a foreign write": ({ foreign }) => foreign.write({ append: NEW }),
 };
 

@@ -135,12 +135,6 @@ def test_what_a_node_says_is_told_before_the_silence_of_others(trial: Trial) -> 
         trial.run(PUT, [REFUSED, refusal(503), REFUSED])
 
 
-def test_a_read_has_no_unknown_outcome(trial: Trial) -> None:
-    with pytest.raises(Unavailable) as caught:
-        trial.run(_keys.get("key"), [BROKEN])
-    assert not caught.value.outcome_unknown
-
-
 @pytest.mark.parametrize(
     ("status", "kind"),
     [

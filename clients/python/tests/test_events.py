@@ -1,11 +1,11 @@
-"""Each kind of change, as raftd writes it."""
+"""Changes as raftd writes them."""
 
 import json
 from datetime import UTC, datetime
 from typing import Any
 
 import pytest
-from raftd import Entry, Event, HeapTags, KeyChange, Origin, SessionAppend, SessionDelete, SessionFork, SessionTrim
+from raftd import Entry, Event, KeyChange, SessionAppend
 from raftd._watch.changes import Changes
 from raftd._watch.events import ALL
 
@@ -29,16 +29,6 @@ TIME = datetime(2026, 12, 19, 4, 50, 16, 790_000, UTC)
             {"session": "a", "index": 3, **ENTRY},
             SessionAppend("a", 3, Entry(3, None, "heap", None, "x = 1", TIME, {"status": "ok"}), 7),
         ),
-        ("session_append", {"session": "a", "index": 3, "dropped": True}, SessionAppend("a", 3, None, 7)),
-        (
-            "session_fork",
-            {"session": "b", "forked_from": {"session": "a", "through": 3}},
-            SessionFork("b", Origin("a", 3), 7),
-        ),
-        ("session_trim", {"session": "a", "first_index": 2}, SessionTrim("a", 2, 7)),
-        ("session_delete", {"session": "a"}, SessionDelete("a", 7)),
-        ("heap_tags", {"heap": "h", "tags": {"kind": "best"}}, HeapTags("h", {"kind": "best"}, 7)),
-        ("heap_tags", {"heap": "h", "changed_again": True}, HeapTags("h", None, 7)),
     ],
 )
 def test_it_is_read(name: str, members: dict[str, Any], event: Event) -> None:

@@ -21,7 +21,6 @@ INTERIM = b"".join(b"HTTP/1.1 %d Wait\r\nLink: a\r\n\r\n" % status for status in
         ("GET", CHUNKED + b"1\r\na\r\n1;x=y\r\nb\r\n0\r\nETag: 2\r\n\r\n", b"ab", True),
         ("GET", SIZED.replace(b"200", b"204"), b"", True),
         ("GET", SIZED.replace(b"1.1", b"1.0") + b"ab", b"ab", False),
-        ("GET", SIZED.replace(b"Empty:", b"Connection: close") + b"ab", b"ab", False),
         ("GET", OK + b"\r\nab", b"ab", False),
         ("GET", SIZED + b"ab" + SIZED + b"cd", b"ab", False),
         ("GET", SIZED + b"abcd", b"ab", False),

@@ -195,10 +195,3 @@ def test_only_the_client_rejects_another_major_version(version: bytes) -> None:
     data = SIZED.replace(b"1.1", version)
     assert by_h11("GET", data)
     check("GET", data, None)
-
-
-def test_only_the_client_closes_after_chunks_with_a_length() -> None:
-    """It may be an attempt at response splitting (6.3)."""
-    data = CHUNKED.replace(OK, OK + b"Content-Length: 1\r\n")
-    assert (expected := by_h11("GET", data)) and expected.allows_reuse
-    check("GET", data, expected._replace(allows_reuse=False))

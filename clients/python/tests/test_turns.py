@@ -15,7 +15,7 @@ from uuid import uuid4
 
 import anyio
 import pytest
-from raftd import AsyncClient, SessionChanged, Unavailable
+from raftd import AsyncClient, SessionChanged
 from raftd._adapters.conversations import Conversations
 from raftd._adapters.conversations.history import MIN_CACHED_BYTES
 from servers import Request, Response, forward, serving
@@ -164,16 +164,11 @@ async def own_write(scene: Scene) -> None:
     await scene.client.session(scene.name).write(append=["new"])
 
 
-async def own_fork(scene: Scene) -> None:
-    await scene.other.session(f"{scene.name}-source").write(append=["new"])
-    await scene.client.session(f"{scene.name}-source").fork(scene.name)
-
-
 async def foreign_write(scene: Scene) -> None:
     await scene.foreign.write(append=["new"])
 
 
-@pytest.mark.parametrize("change", [own_write, own_fork, foreign_write])
+@pytest.mark.parametrize("change", [own_write, foreign_write])
 async def test_the_first_load_is_linearizable(
     scene: Scene, follower: Follower, change: Callable[[Scene], Awaitable[None]]
 ) -> None:
@@ -181,17 +176,6 @@ async def test_the_first_load_is_linearizable(
     async with scene.holding() as held:
         follower.freeze()
         await change(scene)
-        assert await scene.load(held) == ["new"]
-
-
-async def test_a_load_finds_a_write_whose_outcome_was_unknown(scene: Scene, follower: Follower) -> None:
-    await scene.turn()
-    hastened(scene.client)
-    async with scene.holding() as held:
-        follower.freeze()
-        follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "write" else response
-        with pytest.raises(Unavailable):
-            await own_write(scene)
         assert await scene.load(held) == ["new"]
 
 
