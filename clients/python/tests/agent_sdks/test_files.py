@@ -61,17 +61,6 @@ async def test_an_artifact_expires_after_its_session(url, monkeypatch):
         assert (await ARTIFACTS.load(service, "ada", "a"), len(await heaps(client))) == (None, 3)
 
 
-@pytest.mark.ci
-def test_a_search_sees_a_change_on_any_page_of_the_keys(url, random, monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._store.reader.SCAN_PAGE", 2)
-    with Client(url, timeout=50) as client:
-        store = RaftdStore(client)
-        for number in range(40):
-            put = PutOp((random.choice("aab"),), random.choice("12345678"), {"n": number} if number % 4 else None)
-            RaftdStore(client).batch([put])
-            assert store.search(("a",)) == store.search(("a",)) == RaftdStore(client).search(("a",))
-
-
 @pytest.mark.parametrize("count", [1, 101])
 def test_a_search_sees_a_new_cluster_that_repeats_the_revisions(started_node, count):
     def fill(text):

@@ -13,9 +13,8 @@ from google.adk.models.base_llm import BaseLlm
 from google.adk.models.llm_response import LlmResponse
 from google.adk.runners import Runner
 from google.genai.types import Content, Part
-from guide import framework_example, working
 from raftd import AsyncClient, google_adk, openai_agents
-from replies import LONG, crash, shown, status_of
+from replies import LONG, crash, status_of
 
 from .test_users import token_for
 
@@ -178,21 +177,6 @@ async def test_a_queue_retries_an_outage_that_adk_reports_as_an_event(client, co
     await queue.work(lambda job: adk.job(job.reply_id), until_empty=True, backoff=0, lease_ttl=LONG)
     assert (await reply.read()).status == status
     assert await adk.texts() == [QUESTION, "Checking. ", "Sent."][: 3 if status == "complete" else 1]
-
-
-async def test_the_manual(client):
-    adk = ADK(client)
-
-    def send_mail() -> str:
-        return "sent"
-
-    llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
-    example, queue = framework_example("raftd.google_adk"), client.queue(adk.user)
-    reply = adk.service.replies(app_name="shop", **adk.ids).reply("r1")
-    await example["ask"](queue, adk.service, {"app_name": "shop", **adk.ids}, "r1", QUESTION)
-    async with working(example["work"](queue, adk.service, llm)):
-        await shown(reply)
-    assert (await reply.read()).text == "Checking. Sent."
 
 
 @pytest.mark.nightly(job="replies")

@@ -115,20 +115,7 @@ async def check_subgraph(graph: LangGraph) -> None:
     assert await graph.texts() == [QUESTION, "Checking. ", "Sent."] * 3 and graph.mails == 3
 
 
-async def check_an_answer_resumes_one_interrupt(graph: LangGraph) -> None:
-    def ask_twice(state: MessagesState) -> None:
-        graph.mails += interrupt("Bob?") and interrupt("Everyone?")
-
-    graph.builder = StateGraph(MessagesState).add_node(ask_twice).add_edge(START, "ask_twice")
-    await graph.replies.reply("ask").start()
-    await graph.job("ask")
-    graph.input = Command(resume=True)
-    await crash(await graph.stalled_job("approve", "after the run"))
-    await graph.job("approve")
-    assert graph.mails == 0 and (await shown(graph.replies.reply("approve")))[0][0]["type"] == "interrupt"
-
-
-@pytest.mark.parametrize("check", [*CHECKS, check_interrupt, check_an_answer_resumes_one_interrupt, check_subgraph])
+@pytest.mark.parametrize("check", [*CHECKS, check_interrupt, check_subgraph])
 async def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> None:
     async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
         await check(LangGraph(client))

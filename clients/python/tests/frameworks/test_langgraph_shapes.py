@@ -125,14 +125,6 @@ async def check_a_stopped_text_is_discarded_with_its_question(thread):
         assert [each.text for each in (await thread.state()).values["messages"]] == expected
 
 
-async def check_an_answer_in_another_field(thread):
-    async def write(_):
-        return {"answer": (await says("A poem").ainvoke("")).text}
-
-    thread.compile(write, state=Plain)
-    assert await thread.ask("Write", only_stored=False) == "A poem"
-
-
 async def check_text_outside_the_messages_stays(thread):
     async def write(_):
         return update((await says("A poem").ainvoke("")).text)

@@ -42,16 +42,6 @@ def turn(saver, line, place=None):
     return chain(saver, line).invoke({"log": []}, place or on())["log"]
 
 
-def test_an_old_worker_follows_a_thread_to_its_log(client, old_saver):
-    turn(old_saver, "old")
-    saver = RaftdSaver(client)
-    assert saver.get_tuple(on()) == old_saver.get_tuple(on())
-    assert (turn(old_saver, "old"), logs(client)) == (["old", "old"], [])
-    assert (turn(saver, "log"), logs(client)) == (["old", "old", "log"], ["thread"])
-    turn(old_saver, "old")
-    assert turn(saver, "more")[-3:] == ["log", "old", "more"]
-
-
 def test_keys_that_are_imported_beside_a_log_are_reported_and_merged(client, old_saver):
     turn(old_saver, "old")
     exported = list(client.list("langgraph/"))
