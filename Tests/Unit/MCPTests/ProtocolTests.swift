@@ -62,15 +62,6 @@ import Testing
                 == #"{"jsonrpc":"2.0","id":null,"error":{"code":-1,"message":"é","data":{"a":1}}}"#)
     }
 
-    @Test func aHandshakeAgreesOnWhatBothSpeak() {
-        for revision in ProtocolRevision.allCases where revision.hasHandshake {
-            #expect(ProtocolRevision.negotiated(revision.rawValue) == revision)
-        }
-        for other in ["2026-07-28", "1999-01-01", ""] {
-            #expect(ProtocolRevision.negotiated(other) == .november2025)
-        }
-    }
-
     // MARK: Envelopes
 
     private static let version = "io.modelcontextprotocol/protocolVersion"

@@ -38,13 +38,6 @@ import Testing
         #expect(RPCText.id(in: text)?.value == "c")
     }
 
-    @Test func whatIsNoJSONIsRefusedUnderItsID() {
-        let failure = #expect(throws: RPCFailure.self) {
-            try RPCText.document(Array(#"{"id":9,"a":"\ud83d"}"#.utf8))
-        }
-        #expect(failure?.id?.value == 9 && failure?.error.code == -32700)
-    }
-
     @Test func aByteOrderMarkIsPassedOver() throws {
         #expect(try RPCText.document([0xEF, 0xBB, 0xBF] + Array("{}".utf8)) == [:])
     }

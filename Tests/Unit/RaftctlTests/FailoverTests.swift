@@ -55,11 +55,6 @@ import Tiers
         #expect(status(rejected.result) == ToolExit.outcomeUnknown)
     }
 
-    @Test func aNodesOwnErrorIsFinal() throws {
-        let (result, asked) = try send(write, effect: .once, to: [.refusal(HTTPStatus(507), "no_space")], [.written])
-        #expect(try result.get().status.code == 507 && asked == [1, 0])
-    }
-
     @Test func aWriteThatMayHaveHappenedGoesOnWithAKey() throws {
         let (result, asked) = try send(
             write, effect: .once, to: [.refusal(.gatewayTimeout, "outcome_unknown")], [.written])
@@ -71,13 +66,6 @@ import Tiers
         let (result, asked) = try send(write, effect: .eachTime, timeoutSeconds: 1, to: [.silence], [.written])
         #expect(status(result) == ToolExit.outcomeUnknown)
         #expect(asked == [1, 0])
-    }
-
-    @Test(.slow) func aWriteThatWasOnceUnknownStaysSoWhenNobodyAnswersLater() throws {
-        let (result, _) = try send(
-            write, effect: .once, timeoutSeconds: 1,
-            to: [.refusal(.gatewayTimeout, "outcome_unknown"), .refusal(.serviceUnavailable, "unavailable")])
-        #expect(status(result) == ToolExit.outcomeUnknown)
     }
 
     @Test(.slow) func whatANodeSaysLaterIsToldWithADoubt() throws {

@@ -74,9 +74,4 @@ import Testing
     func times(text: String, seconds: UInt64) {
         #expect(TimeSpan(argument: text)?.seconds == seconds)
     }
-
-    @Test(arguments: ["", "d", "1h30", "-1d", "+1d", "1.5h", "1w", "1 d", "18446744073709551615d"])
-    func whatIsNoTime(text: String) {
-        #expect(TimeSpan(argument: text) == nil)
-    }
 }

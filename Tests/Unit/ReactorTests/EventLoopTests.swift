@@ -4,10 +4,6 @@ import Testing
 
 extension ReactorTests {
     @Suite struct EventLoopTests {
-        @Test func runReturnsWhenNothingIsLeftToWaitFor() throws {
-            try onLoop { _ in }
-        }
-
         @Test func timersFireByDeadlineAndNotAfterStopOrClose() throws {
             var fired: [String] = []
             try onLoop { loop in

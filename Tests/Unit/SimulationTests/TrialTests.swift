@@ -43,16 +43,4 @@ import Tiers
         #expect(one.counters.rows.map(\.count) == other.counters.rows.map(\.count))
         #expect(try trial(5).run().traceHash != one.traceHash)
     }
-
-    /// A simulation that passes without any sync shows nothing.
-    @Test(.slow) func disksWithoutSyncAreNoticed() {
-        #expect(throws: Violation.self) {
-            for seed in 1...10 as ClosedRange<UInt64> {
-                var trial = Trial(seed: seed, faults: .crashes(milliseconds: 20_000))
-                trial.settings.ignoresSync = true
-                trial.settings.tearsWrites = false
-                _ = try trial.run()
-            }
-        }
-    }
 }

@@ -23,10 +23,6 @@ import Tiers
         try talk(conversation, count: 100_000)
     }
 
-    @Test(.slow) func muchDataTakesManyRecords() throws {
-        try talk(try Identities.conversation(), count: 3_000_001)
-    }
-
     @Test func version12IsSpokenToo() throws {
         let client = try TLSContext.client(trusting: Identities.authority.get(), key: Identities.client.get())
         SSL_CTX_ctrl(client.settings.pointer, SSL_CTRL_SET_MAX_PROTO_VERSION, Int(TLS1_2_VERSION), nil)

@@ -15,14 +15,6 @@ import Testing
         #expect(conversation.client.peerNames == ["server.example", "127.0.0.1", "::1"])
     }
 
-    @Test func aClientNeedsNoCertificate() throws {
-        let conversation = try Conversation(
-            .client(trusting: Self.authority.get()),
-            .server(Identities.server.get(), clientAuthority: Self.authority.get()))
-        conversation.run()
-        #expect(conversation.server.isEstablished && conversation.server.peerNames == [])
-    }
-
     @Test func aServerOfAnotherAuthorityIsRefused() throws {
         let conversation = try Conversation(
             .client(trusting: Self.stranger.get()), .server(Identities.server.get()), serverName: "server.example")

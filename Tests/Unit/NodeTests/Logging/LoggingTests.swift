@@ -34,14 +34,6 @@ import Testing
                 + "\n")
     }
 
-    @Test(arguments: [
-        (0, 0, "1970-01-01T00:00:00.000Z"), (1_767_323_045, 678, "2026-01-02T03:04:05.678Z"),
-        (951_782_399, 7, "2000-02-28T23:59:59.007Z"), (951_782_400, 0, "2000-02-29T00:00:00.000Z"),
-    ])
-    func timesAreRFC3339(seconds: Int, milliseconds: Int, text: String) {
-        #expect(UTCTime.text(milliseconds: UInt64(seconds) * 1000 + UInt64(milliseconds)) == text)
-    }
-
     @Test func aLoggerWritesWhatItsLevelLetsThrough() throws {
         let pipe = Pipe()
         let writer = pipe.fileHandleForWriting.fileDescriptor

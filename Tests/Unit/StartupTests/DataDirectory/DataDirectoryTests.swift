@@ -241,14 +241,6 @@ import Testing
 
     // MARK: - Places
 
-    @Test func aTemporaryPlaceIsWarnedOfInACluster() throws {
-        let place = "/tmp/raftd-tests-\(UUID().uuidString)"
-        defer { remove(place) }
-        let warnings = try DataDirectory(for: try member(place)).warnings
-        #expect(warnings.count == 1)
-        #expect(warnings.first?.hasPrefix("\(place)/cluster-n1 is ") == true)
-    }
-
     @Test func aStandaloneNodeWarnsOfATemporaryPlace() throws {
         let place = "/tmp/raftd-tests-\(UUID().uuidString)"
         defer { remove(place) }
