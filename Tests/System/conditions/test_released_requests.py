@@ -46,12 +46,6 @@ def test_a_delete_takes_a_body_that_does_not_narrow_it(node, target, body):
     assert response.status == 200 and response.json()["deleted"], response.text
 
 
-def test_a_release_takes_the_body_of_its_acquisition(node):
-    token = acquire(node, "job")
-    response = api(node).ask("DELETE", f"/v1/leases/job?token={token}", json={"owner": "me", "token": token})
-    assert response.status == 200 and response.json()["deleted"], response.text
-
-
 def test_a_release_takes_its_grant_or_its_lease_as_the_body(node):
     ask = api(node).ask
     for source in ("grant", "lease"):

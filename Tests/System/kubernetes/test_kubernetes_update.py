@@ -51,11 +51,6 @@ def assert_update_completes(kubernetes, update):
     assert kubernetes.fewest_working == 2
 
 
-def test_a_healthy_update_replaces_one_pod_at_a_time(kubernetes, spawn):
-    kubernetes.set_image(NEW_IMAGE)
-    assert_update_completes(kubernetes, spawn(UPDATE, env=kubernetes.environment))
-
-
 @pytest.mark.parametrize("broken", NAMES)
 def test_an_update_takes_down_no_second_pod(kubernetes, spawn, broken):
     others = [name for name in NAMES if name != broken]

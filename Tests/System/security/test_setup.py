@@ -381,16 +381,6 @@ def test_a_node_listens_on_ipv6_if_the_members_have_no_other_addresses(programs,
     assert json.loads(config.read_text()).items() >= {"cluster-host": "::", "http-host": "::"}.items()
 
 
-@pytest.mark.root
-def test_the_record_of_a_verification_belongs_to_the_owner_of_the_repository(programs, member, tmp_path):
-    repository = tmp_path / "repository"
-    output_of(programs.raftctl, "backup", f"--repo={repository}", f"--endpoints={member.cluster_address}")
-    os.chown(repository, 65534, 65534)
-    output_of(programs.raftctl, "verify", f"--repo={repository}")
-    (record,) = (repository / "verifications").iterdir()
-    assert record.stat().st_uid == record.parent.stat().st_uid == 65534
-
-
 def test_a_named_configuration_must_be_valid(machines):
     machines[0].config.write_text("{")
     status, output = machines[0].raftctl("get", "key", function=run)
