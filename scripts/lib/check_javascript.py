@@ -5,6 +5,7 @@ declarations to clients/javascript/types. With --check it changes nothing. Exit 
 date. The first run installs Debian's TypeScript, and Deno in .venv.
 """
 
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -18,6 +19,17 @@ from testbed.running import Arguments, run
 SOURCES = ["src", "tests", "../../examples/worker.js", "../../deploy/k6", "../../Benchmarks/benchmarks/jobs"]
 PAGE = sorted(map(str, (REPOSITORY / "Sources/Protocols/Page/scripts").rglob("*.js")))
 CHAT = REPOSITORY / "examples" / "chat" / "index.html"
+
+
+def remove_unreachable(types: Path) -> None:
+    """Deletes the declarations that the package's exports do not lead to, which no program can import."""
+    pending, reached = [types / "index.d.ts", types / "claude-agent.d.ts"], set()
+    while pending:
+        if (path := pending.pop().resolve()) not in reached:
+            reached.add(path)
+            pending += [path.parent / f"{name}.d.ts" for name in re.findall(r'"(\.[^"]+)\.js"', path.read_text())]
+    for path in set(types.resolve().rglob("*.d.ts")) - reached:
+        path.unlink()
 
 
 def main() -> int:
@@ -45,6 +57,7 @@ def main() -> int:
         # Debian's, since another version writes other declarations.
         if not passes("/usr/bin/tsc", "--outDir", f"{folder}/types"):
             return 1
+        remove_unreachable(Path(folder, "types"))
         if not is_check:
             shutil.rmtree(CLIENT / "types")
             shutil.copytree(f"{folder}/types", CLIENT / "types")
