@@ -20,7 +20,10 @@ public enum Hex {
     public static func decode(_ text: String) -> [UInt8]? {
         let digits = text.utf8.compactMap(value(ofDigit:))
         guard digits.count == text.utf8.count, digits.count.isMultiple(of: 2) else { return nil }
-        return (0..<digits.count / 2).map { digits[2 * $0] << 4 | digits[2 * $0 + 1] }
+        return stride(from: 0, to: digits.count, by: 2).map { (index: Int) -> UInt8 in
+            let high: UInt8 = digits[index] << 4
+            return high | digits[index + 1]
+        }
     }
 
     /// The value of an ASCII hexadecimal digit, or nil if it is none. `Character.hexDigitValue` would add 16,000

@@ -20,7 +20,7 @@ public enum Standing: Sendable {
     case restarting
     /// It belongs to a second cluster.
     case suspended
-    /// It runs on a copy of a running member's directory, and is about to exit. See ``Raft/CopyFile``.
+    /// It runs on a copy of a running member's directory, and is about to exit. See ``DataFiles/CopyFile``.
     case copy
 
     enum Event {

@@ -82,7 +82,7 @@ public final class Replica {
     var purges: PurgeCoordinator
     var shippingHold = ShippingHold()
     var archiver: Archiver
-    /// The limits that requests are checked against. `init` sets it last, so it is never `nil` afterwards.
+    /// The limits that requests are checked against. It is `nil` only until the next `updateLimits`.
     var limits: CachedLimits!
     /// The limit of the state that this node sets; `nil` until it is known.
     var stateLimit: UInt64?

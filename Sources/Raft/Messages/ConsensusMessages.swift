@@ -60,7 +60,7 @@ public struct Heartbeat: Sendable, Equatable {
     public let leaderCommit: LogIndex
     /// Grows with every broadcast; an answer confirms leadership for reads that came before it (thesis 6.4).
     public let round: UInt64
-    /// `nil` towards a node of a release before `Release.withPositions`.
+    /// `nil` towards a member that has been silent.
     public var view: LeaderView?
 
     public init(leaderCommit: LogIndex, round: UInt64, view: LeaderView? = nil) {

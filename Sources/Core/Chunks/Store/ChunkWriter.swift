@@ -46,7 +46,7 @@ struct ChunkWriter {
 
 extension ChunkStore {
     /// The reason why a chunk cannot be stored now; `nil` if it can, or already is. A rejection speeds up the sweeps.
-    /// - Parameter isRewrite: see ``Raft/Hold/isRewrite``.
+    /// - Parameter isRewrite: see ``PeerProtocol/Hold/isRewrite``.
     func lackOfSpace(for chunk: Chunk, isRewrite: Bool = false, now: Instant) -> String? {
         let entry: ChunkLedger.Entry? = ledger[chunk.id]
         let limit: UInt64 = settings.contents.maxSize

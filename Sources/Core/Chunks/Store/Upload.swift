@@ -103,7 +103,7 @@ final class Upload {
     var hasChanged = true
     /// True for packs. Their submitter logs them, and ends the upload.
     var isPacks: Bool = false
-    /// See ``Raft/Hold/isRewrite``.
+    /// See ``PeerProtocol/Hold/isRewrite``.
     var isRewrite: Bool = false
     /// Looked up; iterated only where the order does not show.
     var holders: [InstanceID: Holder] = [:]

@@ -25,7 +25,7 @@ struct JoinChain {
         return true
     }
 
-    /// Takes the result of a ``Raft/JoinCheck/target``. Returns the address to ask next; `nil` ends the walk.
+    /// Takes the result of a ``PeerProtocol/JoinCheck/target``. Returns the address to ask next; `nil` ends the walk.
     mutating func take(_ result: Discovery.QueryResult, own: Identity) -> String? {
         guard let visited = path else { invariantFailure("a result outside a walk") }
         var ended = JoinChain()

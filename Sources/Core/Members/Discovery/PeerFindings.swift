@@ -11,7 +11,7 @@ struct PeerFindings {
     private(set) var starting: [String] = []
     /// The addresses whose last query has failed. Only for advice, and never iterated.
     private(set) var unreachable: Set<String> = []
-    /// The contents of the ``Raft/ConflictsFile``.
+    /// The contents of the ``DataFiles/ConflictsFile``.
     private var stored: [PeerConflict]
 
     /// Keeps the stored conflicts that still apply: an operator ends one by no longer listing its address.

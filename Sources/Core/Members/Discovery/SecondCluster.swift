@@ -3,7 +3,7 @@ public import Raft
 
 // The rule by which one of two clusters with the same members stops: docs/internals/membership.md#second-clusters.
 extension Configuration {
-    /// The members that have had a disk, for a ``Raft/SuspensionRequest/claim(members:isCertain:)``.
+    /// The members that have had a disk, for a ``PeerProtocol/SuspensionRequest/claim(members:isCertain:)``.
     public var claimedMembers: [PeerSpecification] {
         members.filter { $0.instance != nil || isVacant($0.number) }
             .map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) }

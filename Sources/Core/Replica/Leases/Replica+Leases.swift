@@ -24,7 +24,8 @@ extension Replica {
                 _ = propose(.keyClock(.tick(milliseconds: milliseconds, term: term)), now: now, wallClock: wallClock)
             case .expire(let claims):
                 let index = propose(.lease(.expire(claims, term: term)), now: now, wallClock: wallClock)
-                let retry = raft.defersProposals ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds
+                let isDeferred = CachedLimits.defersProposals(&raft)
+                let retry = isDeferred ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds
                 leases.expiryProposed(claims, at: index, retryMilliseconds: retry, now: now)
             }
         }
