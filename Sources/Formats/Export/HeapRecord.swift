@@ -16,7 +16,8 @@ public struct HeapRecord {
     /// The tags as a JSON object.
     var tagsText: [UInt8] {
         let members: [[UInt8]] = tags.map { $0.key.quoted + ":".utf8 + $0.value.quoted }
-        return Array("{".utf8) + members.joined(separator: ",".utf8) + "}".utf8
+        let joined = Array(members.joined(separator: [UInt8(ascii: ",")]))
+        return [UInt8(ascii: "{")] + joined + [UInt8(ascii: "}")]
     }
 
     /// - Parameter size: of the parts that follow the line; `nil` without contents.
