@@ -42,6 +42,17 @@ struct CompactionTests {
         #expect(segments(harness).last == "raft_log/00000006.segment", "numbers go on")
     }
 
+    @Test(
+        "A snapshot at the end of an entry's segment lets compaction remove the entry",
+        arguments: 1...8 as ClosedRange<LogIndex>)
+    func endOfSegment(index: LogIndex) throws {
+        var harness = try fiveSegments()
+        let end = try #require(harness.log.endOfClosedSegment(containing: index))
+        harness.directory.perform(harness.log.compact(through: end))
+        #expect(!harness.log.hasFiles(through: index))
+        #expect(harness.log.endOfClosedSegment(containing: 9) == nil, "the last segment is open")
+    }
+
     @Test("A log without anything has nothing to compact")
     func emptyCompaction() throws {
         var harness = try LogHarness()
