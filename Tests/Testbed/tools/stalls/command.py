@@ -50,7 +50,7 @@ def main() -> int:
     gc.set_threshold(100_000)
     programs = Programs.find()
     folder = fresh_folder("stalls")
-    runner = Runner(programs, folder, scale, options.seed)
+    runner = Runner(programs, folder, scale, options.seed, options.turn_limit)
     asyncio.run(runner.run(cases))
     print("\n".join(report.summary(runner.results)))
     return conclude(folder, violations + [each for result in runner.results for each in result.violations])
@@ -66,6 +66,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--short", action="store_true", help=f"one node, a small state, and {SAMPLE} sampled cases")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), metavar="N", help="(default: random)")
     parser.add_argument("--only", type=re.compile, metavar="PATTERN", help="all cases whose names match this regex")
+    parser.add_argument("--turn-limit", type=int, default=150, metavar="MS", help="the longest turn (default: 150)")
     parser.add_argument("--list", action="store_true", help="print the cases and the rows that they cover")
     for name in SIZES:
         defaults = f"(default: {getattr(state.LONG, name)}; short: {getattr(state.SHORT, name)})"

@@ -5,13 +5,14 @@ from dataclasses import dataclass, field
 from .meters import Turn
 
 LISTED_MILLISECONDS = 50
-FAILING_MILLISECONDS = 150
 HEADING = f"{'case':42} {'':6} {'time':>7} {'CPU':>8} {'longest turn':>12} {'peak RSS, MiB':>13} {'10 N/N':>6}"
 
 
 @dataclass
 class Result:
     case: str
+    turn_limit: int
+    """The longest turn that passes, in milliseconds."""
     problems: list[str] = field(default_factory=list)
     turns: list[Turn] = field(default_factory=list)
     seconds: float = 0.0
@@ -22,8 +23,8 @@ class Result:
 
     @property
     def violations(self) -> list[str]:
-        too_long = [turn for turn in self.turns if turn.milliseconds > FAILING_MILLISECONDS]
-        turns = [f"{_describe(max(too_long))} ({len(too_long)} above {FAILING_MILLISECONDS} ms)"] if too_long else []
+        too_long = [turn for turn in self.turns if turn.milliseconds > self.turn_limit]
+        turns = [f"{_describe(max(too_long))} ({len(too_long)} above {self.turn_limit} ms)"] if too_long else []
         return [f"{self.case}: {problem}" for problem in turns + self.problems]
 
     def lines(self) -> list[str]:

@@ -28,8 +28,9 @@ NOISE_SECONDS = 0.02
 
 
 class Runner:
-    def __init__(self, programs: Programs, folder: Path, scale: Scale, seed: int):
+    def __init__(self, programs: Programs, folder: Path, scale: Scale, seed: int, turn_limit: int):
         self.results: list[Result] = []
+        self._turn_limit = turn_limit
         self._programs = programs
         self._folder = folder
         self._scale = scale
@@ -92,7 +93,7 @@ class Runner:
 
     async def _judge(self, name: str, work: Callable[[Result], Awaitable[None]]) -> None:
         nodes = self._nodes
-        result = Result(name)
+        result = Result(name, self._turn_limit)
         began = time.monotonic()
         cpu_before = cpu_seconds(nodes.members)
         memory = PeakMemory(nodes.cluster.running)
