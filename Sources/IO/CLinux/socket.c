@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 /// Fields that the kernel does not report are 0.
 static struct tcp_info tcp_info_of(int descriptor) {
@@ -21,8 +22,8 @@ static int queue_length(int descriptor, unsigned long request) {
     return ioctl(descriptor, request, &count) == 0 ? count : 0;
 }
 
-int socket_accept(int listener, struct sockaddr *address, socklen_t *length) {
-    return accept4(listener, address, length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+int socket_accept(int listener, void *address, uint32_t *length) {
+    return accept4(listener, (struct sockaddr *)address, length, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
 bool socket_has_peer_ended(int descriptor) {

@@ -10,10 +10,7 @@ extension EventLoop {
     private static let longWorkNanoseconds: UInt64 = 1_000_000
 
     /// Makes the process's allocator free memory in small steps. Call it once, before any thread starts.
-    public static func avoidAllocatorPauses() {
-        // glibc merges all its "fast bins" in one later call: tens of milliseconds after a mass disconnect or delete.
-        mallopt(M_MXFAST, 0)
-    }
+    public static func avoidAllocatorPauses() { allocator_disable_fast_bins() }
 
     /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current
     /// call.

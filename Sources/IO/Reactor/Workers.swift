@@ -61,8 +61,7 @@ public final class Workers {
 
     /// Returns the allocator's free pages to the system. The loop's allocations wait meanwhile, so this is for rare use.
     public func returnFreeMemory() {
-        // discarded: whether there were any does not matter
-        run(.long, { _ = malloc_trim(0) }, then: {})
+        run(.long, { allocator_trim() }, then: {})
     }
 
     private func submit(_ lane: Lane) {

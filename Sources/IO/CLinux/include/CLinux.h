@@ -1,12 +1,12 @@
 // The calls of Linux and glibc that Swift's Glibc module lacks or cannot express.
+//
+// This header includes no header of glibc's own types: Swift would attribute them to this module instead of Glibc.
 
 #ifndef CLINUX_H
 #define CLINUX_H
 
-#include <malloc.h> // malloc_trim and mallopt
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/socket.h>
 
 // MARK: The process
 
@@ -25,10 +25,17 @@ int process_adopt_orphans(void);
 /// Sets the name that ps(1) and killall(1) use.
 void process_set_name(const char *name);
 
+/// Returns the allocator's free memory to the system: malloc_trim(3).
+void allocator_trim(void);
+
+/// Turns off glibc's "fast bins". It merges them all in one later call, which takes tens of milliseconds after a mass
+/// disconnect or delete.
+void allocator_disable_fast_bins(void);
+
 // MARK: TCP sockets
 
 /// Accepts a connection that neither blocks nor outlives an exec.
-int socket_accept(int listener, struct sockaddr *address, socklen_t *length);
+int socket_accept(int listener, void *address, uint32_t *length);
 
 /// True if the peer has shut down its sending side, or the connection has failed.
 bool socket_has_peer_ended(int descriptor);
