@@ -18,7 +18,6 @@ for target in package.targets.reversed() where kept.contains(target.name) {
 }
 package.targets.removeAll { !kept.contains($0.name) }
 package.products = []
-if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
 let simulated = [
     "Bytes", "Raft", "StateMachine", "Chunks", "Compaction", "Links", "Members", "Replica", "History", "Simulation",
     "PeerProtocol", "Formation",
