@@ -1,9 +1,12 @@
 import CLibSSL
+import Synchronization
 
 /// The settings that many sessions share. Sessions keep the context that they began with.
 public final class TLSContext: Sendable {
     let settings: Owned<ContextKind>
     let isForClients: Bool
+    /// True until a context that trusts the system's CAs has loaded them.
+    private let lacksSystemCAs: Mutex<Bool> = Mutex(false)
 
     private init(_ method: OpaquePointer?, isForClients: Bool = false) throws(TLSError) {
         self.isForClients = isForClients
@@ -59,6 +62,17 @@ public final class TLSContext: Sendable {
         return context
     }
 
+    /// Loads the system's CAs if they are trusted. That takes as long as all the rest of a short command, so it waits for
+    /// the first session.
+    func loadSystemCAs() throws(TLSError) {
+        try lacksSystemCAs.withLock { (isLacking: inout Bool) throws(TLSError) in
+            guard isLacking else { return }
+            clearErrors()
+            try check(SSL_CTX_set_default_verify_paths(settings.pointer), "load the system's trusted CAs")
+            isLacking = false
+        }
+    }
+
     private func use(_ key: CertifiedKey) throws(TLSError) {
         let chain = OPENSSL_sk_new_null()
         defer { OPENSSL_sk_free(chain) }
@@ -83,7 +97,7 @@ public final class TLSContext: Sendable {
             // They may name an authority between the trusted one and the peer, too.
             if !authority.revocationLists.isEmpty { flags |= X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL }
         } else {
-            try check(SSL_CTX_set_default_verify_paths(pointer), "load the system's trusted CAs")
+            lacksSystemCAs.withLock { $0 = true }
         }
         if !checksTime { flags |= X509_V_FLAG_NO_CHECK_TIME }
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(pointer), UInt(flags))

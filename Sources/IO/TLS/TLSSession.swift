@@ -47,6 +47,7 @@ public final class TLSSession {
     /// - Parameter serverName: the DNS name or IP address that the server's certificate must have; the server is told a DNS name (SNI).
     ///   `nil` checks only that an authority vouches for the certificate.
     public convenience init(client context: TLSContext, serverName: String?) throws(TLSError) {
+        try context.loadSystemCAs()
         try self.init(context, serverName: serverName)
         SSL_set_connect_state(ssl)
         if let serverName { try expect(serverName) }
