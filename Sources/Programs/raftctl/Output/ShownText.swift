@@ -56,10 +56,11 @@ struct TextTable {
 
     var text: String {
         guard let head = rows.first else { return "" }
-        let widths = head.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
+        // The last column is not padded, since one of its cells may have megabytes.
+        let widths = head.indices.dropLast().map { column in rows.map { $0[column].count }.max() ?? 0 }
         return rows.map { row in
             let cells = zip(row, widths).map { $0 + String(repeating: " ", count: max(0, $1 - $0.count)) }
-            return cells.joined(separator: "  ").trimmedAtEnd
+            return (cells + row.suffix(1)).joined(separator: "  ").trimmedAtEnd
         }.joined(separator: "\n")
     }
 }
