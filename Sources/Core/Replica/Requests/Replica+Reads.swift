@@ -275,6 +275,7 @@ extension Replica {
     private func answer(_ query: Query, ending: Set<UInt64> = [], to id: ClientRequest.ID) {
         if case .excerpt(let excerpt) = query, !isCorrupt {
             chunks.startExcerpt(excerpt, of: stateMachine.heap(excerpt.heap), for: id)
+            needsFlush = true
         } else if query.isPage || !allows(.reading) && (ending.isEmpty || query.renewedLeases.isEmpty) {
             effects.append(.answerLater(query, to: id))
         } else if let result = result(of: query, for: id, ending: ending) {

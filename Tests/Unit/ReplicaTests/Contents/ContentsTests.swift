@@ -51,6 +51,17 @@ import Tiers
 
     private var copies: Int { simulation.nodes.count { $0.disk.holds(id) } }
 
+    /// A timer takes at least 1 ms of simulated time. One node, and a heap without contents, need no network or disk.
+    @Test func anExcerptDoesNotWaitForATimer() throws {
+        let lone = try Simulation.formed(nodes: 1)
+        let start = lone.now
+        for _ in 0..<3 {
+            let answer = try lone.ask(.read(.excerpt(ExcerptQuery(heap: [97], range: 0..<1)), .linearizable), at: 0)
+            #expect("\(answer)".hasPrefix("excerpt"))
+        }
+        #expect(lone.now < start.advanced(byMilliseconds: 1))
+    }
+
     @Test(.slow) func aSlowUploadLivesThroughSweepsAndABrokenOneGoesWithTwo() throws {
         try expect(.contents(.add(bytes, to: 1)), at: follower, "done")
         try sweep(4)
