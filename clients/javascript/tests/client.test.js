@@ -34,6 +34,15 @@ test("a transaction takes one branch", async () => {
   assert.deepEqual([succeeded, results[0].text], [false, "grün"]);
 });
 
+test("binary values of any size pass through a transaction", async () => {
+  for (const length of [0, 1, 4095, 4096, 4097, 1 << 20]) {
+    const value = Uint8Array.from({ length }, (_, index) => 255 - index % 251);
+    await client.transaction([], [{ put: "large", value }]);
+    assert.deepEqual((await client.get("large")).value, value);
+    assert.deepEqual((await client.transaction([], [{ get: "large" }])).results[0].value, value);
+  }
+});
+
 test("a log is appended to, forked, trimmed and deleted", async () => {
   const log = client.session("s/1");
   assert.deepEqual([await log.latest(), await log.info()], [null, null]);

@@ -81,8 +81,27 @@ export const jsonBody = (text) => ({ body: copyOf(text), headers: { "Content-Typ
 
 /** @param {Uint8Array} bytes */
 export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-/** @param {string} text */
-export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+
+/**
+ * A callback for each byte would take twenty times as long, here and in `toBase64`.
+ * @param {string} text
+ */
+export function fromBase64(text) {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let index = 0; index < bytes.length; index++) bytes[index] = binary.charCodeAt(index);
+  return bytes;
+}
+
+/** @param {Uint8Array} bytes */
+export function toBase64(bytes) {
+  let binary = "";
+  // The number of arguments is limited by the stack.
+  for (let start = 0; start < bytes.length; start += 4096) {
+    binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(start, start + 4096));
+  }
+  return btoa(binary);
+}
 
 /** What a node has answered. */
 export class Answer {

@@ -2,7 +2,7 @@
 
 import { check, CONDITIONS, OPERATIONS } from "../core/arguments.js";
 import { checkOperation, checkOptions, rejectUnread } from "../core/options.js";
-import { copyOf } from "../core/wire.js";
+import { copyOf, toBase64 } from "../core/wire.js";
 import { keyValueOf, lifetime } from "./keys.js";
 
 /** @typedef {import("../base/json.js").Integer} Integer */
@@ -62,7 +62,7 @@ function checkCondition(condition) {
  */
 function valueMembers(value) {
   if (typeof value === "string") return { value };
-  return { value_base64: btoa(Array.from(copyOf(value), (byte) => String.fromCharCode(byte)).join("")) };
+  return { value_base64: toBase64(copyOf(value)) };
 }
 
 /**

@@ -19,6 +19,13 @@ export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView
  * @param {string | ArrayBufferView | ArrayBuffer} value
  */
 export function copyOf(value: string | ArrayBufferView | ArrayBuffer): Uint8Array;
+/**
+ * A callback for each byte would take twenty times as long, here and in `toBase64`.
+ * @param {string} text
+ */
+export function fromBase64(text: string): Uint8Array;
+/** @param {Uint8Array} bytes */
+export function toBase64(bytes: Uint8Array): string;
 /** @typedef {import("../base/json.js").Integer} Integer */
 export const decoder: TextDecoder;
 export function jsonBody(text: string): {
@@ -28,7 +35,6 @@ export function jsonBody(text: string): {
     };
 };
 export function toHex(bytes: Uint8Array): string;
-export function fromBase64(text: string): Uint8Array;
 /** What a node has answered. */
 export class Answer {
     /**
