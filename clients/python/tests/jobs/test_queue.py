@@ -44,6 +44,13 @@ async def test_jobs_run_oldest_first_and_leave_nothing(client: AsyncClient, queu
     assert [each async for each in client.holders(f"queues/{queue.name}/")] == []
 
 
+async def test_the_size_of_data_is_that_of_its_utf8(queue: AsyncQueue) -> None:
+    assert await queue.add("ü" * 500_000)
+    assert [job.data for job in await run_all(queue)] == ["ü" * 500_000]
+    with pytest.raises(ValueError, match="exceeds 1 MiB"):
+        await queue.add("ü" * 2**19)
+
+
 async def test_bad_input_changes_nothing(client: AsyncClient, queue: AsyncQueue) -> None:
     calls: list[Callable[[], Any]] = [
         *(lambda id=id: queue.add(1, id=id) for id in ["", "x" * 513, "\ud800", "\0", 7]),

@@ -32,8 +32,10 @@ class NewJob:
         if not 0 <= delay <= 1e9:
             raise ValueError(f"delay must be 0 to 1,000,000,000 seconds, not {delay}")
         self._layout, self._id, self._delay = layout, id, delay
-        self._data = json.dumps(data, allow_nan=False, separators=(",", ":"), default=_json.members)
-        if len(self._data) > 1 << 20:
+        text = json.dumps(data, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_json.members)
+        encoded = text.encode(errors="backslashreplace")  # Escapes only lone surrogates.
+        self._data = encoded.decode()
+        if len(encoded) > 1 << 20:
             raise ValueError("the data of a job exceeds 1 MiB. Store it in a heap, and pass its name.")
 
     def _writes(self, id: str, reply: dict[str, Any]) -> list[Put | Delete]:
