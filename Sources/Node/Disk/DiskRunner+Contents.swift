@@ -9,8 +9,14 @@ import TLS
 
 /// Writes, reads and hashes the chunks of heaps. Work on the disk waits while a sync of the log is late.
 extension DiskRunner {
+    /// The size up to which hashing a chunk on the event loop costs less than handing it to a thread.
+    private static let loopDigestBytes: Int = 16 << 10
+
     func perform(_ job: ChunkJob, completion: @escaping (ChunkJob.Result) -> Void) {
         let work = { @Sendable [image] in job.perform(in: image, digest: ContentDigest.sha256) }
+        if case .digest(let bytes) = job, bytes.count <= Self.loopDigestBytes {
+            return loop.deferFairly { completion(work()) }
+        }
         if case .archive(.load) = job { return worker.submit(.blockReads, work, completion: completion) }
         guard case .read = job else { return run(.digests, work, completion) }
         throttle.schedule { [worker] in worker.submit(.contentReads, work, completion: completion) }
