@@ -34,7 +34,7 @@ struct DiskJobExecution {
                     [bytes[...]] + takeContinuations(of: path, at: offset + UInt64(bytes.count), from: &rest), to: path,
                     at: offset)
             case .writeZeros(let path, let offset, let count): try writeZeros(to: path, at: offset, count: count)
-            case .sync(let path): try sync(path)
+            case .sync(let path): try syncTogether(path, withNextOf: &rest)
             case .truncate(let path, let size): try truncate(path, to: size)
             case .link(let from, let to): try link(from, to: to)
             case .rename(let from, let to): try rename(from, to: to)
@@ -119,6 +119,22 @@ struct DiskJobExecution {
     }
 
     // MARK: - Syncing
+
+    /// Syncs a file, and takes the syncs at the front of `rest` along. If the writeback of all starts first, the device gets them in
+    /// parallel, and the first sync writes the metadata that they share. Each sync still reports the errors of its file.
+    private mutating func syncTogether(_ path: String, withNextOf rest: inout ArraySlice<DiskOperation>)
+        throws(DiskFailure)
+    {
+        guard case .sync? = rest.first else { return try sync(path) }
+        var paths: [String] = [path]
+        while case .sync(let next)? = rest.first {
+            paths.append(next)
+            rest.removeFirst()
+        }
+        // A count of 0 is the whole file.
+        for path in paths { writeback_start(try files.file(at: path).descriptor, 0, 0) }
+        for path in paths { try sync(path) }
+    }
 
     private mutating func sync(_ path: String) throws(DiskFailure) {
         let file = try files.file(at: path)

@@ -59,6 +59,7 @@ public enum Daemon {
         var random = SystemRandomNumberGenerator()
         var settings = options.replicaSettings
         settings.predecessors = directory.predecessors(for: options)
+        settings.contents.maxOpenFiles = limit.chunkFiles
         if options.maxContentsSize == nil,
             let capacity = FreeSpace(of: "\(directory.path)/\(ChunkFile.directory)")?.capacity, capacity > 0
         {

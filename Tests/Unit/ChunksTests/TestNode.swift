@@ -48,6 +48,8 @@ final class TestNode {
     var isDiskFull = false
     /// The size of all files above which rewrites fail too.
     var rewriteLimit = UInt64.max
+    /// The position of the operation at which the next disk job stalls.
+    var stallPosition: Int?
     /// While true, disk jobs and proposals wait.
     var isDiskPaused = false
     var isLogPaused = false
@@ -56,6 +58,7 @@ final class TestNode {
     private(set) var answers: [ClientRequest.ID: Answer] = [:]
     private(set) var replies: [ChunkResponse] = []
     private(set) var writtenBytes = 0
+    private(set) var performed: [DiskOperation] = []
     private var waiting: [ChunkOutput] = []
     private var proposal: Operation?
     private var nextRequest: ClientRequest.ID = 0
@@ -202,7 +205,11 @@ final class TestNode {
     }
 
     private func write(_ operations: [DiskOperation], usesReserve: Bool) {
+        let stall = stallPosition.take()
         for (position, operation) in operations.enumerated() {
+            guard position != stall else {
+                return store.step(.diskStalled(operations, completed: position, reason: "I/O error"), view: view)
+            }
             if case .write(_, _, let bytes) = operation {
                 guard usesReserve ? store.status.size <= rewriteLimit : !isDiskFull else {
                     return store.step(.diskStalled(operations, completed: position, reason: "disk full"), view: view)
@@ -210,6 +217,7 @@ final class TestNode {
                 writtenBytes += bytes.count
             }
             files.perform(operation)
+            performed.append(operation)
         }
         store.step(.diskCompleted, view: view)
     }

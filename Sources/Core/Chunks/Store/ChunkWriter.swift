@@ -12,9 +12,11 @@ struct ChunkWriter {
         case removing([Chunk.ID])
     }
 
-    /// The most files of one job, and the bytes from which on it takes no more: a log fsync may have to wait for it.
-    static let maximumFiles: Int = 16
+    /// The most files that one job writes, and the bytes from which on it takes no more: a log fsync may have to wait for it.
+    static let maximumFiles: Int = 64
     static let maximumBytes: Int = 4 << 20
+    /// The most files that one job removes, whatever their size.
+    static let maximumRemovals: Int = 16
 
     /// The chunks that are queued or being written, and the requests that wait for them. Never iterated.
     fileprivate var pending: [Chunk.ID: (bytes: [UInt8], holds: [PendingHold], isRewrite: Bool)] = [:]
@@ -85,22 +87,26 @@ extension ChunkStore {
         guard writer.job == nil else { return }
         if writer.hasWrittenLast || writer.queue.isEmpty {
             writer.hasWrittenLast = false
-            let garbage: [Chunk.ID] = takeGarbage(atMost: ChunkWriter.maximumFiles, view)
+            let garbage: [Chunk.ID] = takeGarbage(atMost: ChunkWriter.maximumRemovals, view)
             guard garbage.isEmpty else { return startRemoving(garbage) }
         }
         var ids: [Chunk.ID] = []
         var operations: [DiskOperation] = []
         var byteCount: Int = 0
+        var group: WriteGroup = WriteGroup()
         let isRewrite: Bool = writer.queue.first.flatMap { writer.pending[$0]?.isRewrite } ?? false
         while ids.count < ChunkWriter.maximumFiles, byteCount < ChunkWriter.maximumBytes, let id = writer.queue.first,
             let bytes = writer.bytes(of: id), writer.pending[id]?.isRewrite == isRewrite
         {
             ids.append(writer.queue.removeFirst())
-            operations += ChunkFile.operations(writing: bytes, as: id, number: takeNumber())
+            if !group.admits(bytes.count, maximumFiles: settings.contents.maxOpenFiles) {
+                operations += group.takeOperations()
+            }
+            group.add(bytes, as: id, number: takeNumber())
             byteCount += bytes.count
         }
         writer.hasWrittenLast = !ids.isEmpty
-        start(.writing(ids, isRewrite: isRewrite), operations)
+        start(.writing(ids, isRewrite: isRewrite), operations + group.takeOperations())
     }
 
     private func startRemoving(_ ids: [Chunk.ID]) {
@@ -139,9 +145,9 @@ extension ChunkStore {
         var cleanup: [DiskOperation] = []
         var renamed: Int = 0
         for operation in operations[..<completed] {
-            if case .create(let path) = operation { cleanup = [.remove(path: path)] }
+            if case .create(let path) = operation { cleanup.append(.remove(path: path)) }
             guard case .rename = operation else { continue }
-            cleanup = []
+            cleanup.removeFirst()
             renamed += 1
         }
         for id in ids.prefix(renamed) { ledger.change(id) { $0.file = .unusable } }

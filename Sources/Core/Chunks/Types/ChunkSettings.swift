@@ -39,6 +39,8 @@ public struct ContentsSettings: Sendable {
     public var unreachableMilliseconds: UInt64 = 3_000
     /// The size up to which a chunk travels with the request to hold it.
     public var inlineBytes: Int = 64 << 10
+    /// The most files that are written together. Each takes a file descriptor until all are fsynced.
+    public var maxOpenFiles: Int = 16
     /// The longest pause of the scrubber between two chunks.
     public var scrubPauseMilliseconds: UInt64 = 5_000
 

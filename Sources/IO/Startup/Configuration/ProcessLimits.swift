@@ -9,6 +9,8 @@ public struct ConnectionLimit: Sendable, Equatable {
     public let peers: Int
     /// The maximum number of further connections of each port that are closing.
     public let lingering: Int
+    /// The maximum number of chunk files that are open for writing. The reserve includes the first.
+    public let chunkFiles: Int
 
     /// For a client that is rejected: the setting that limits `clients`.
     public let advice: String
@@ -25,7 +27,8 @@ public struct ConnectionLimit: Sendable, Equatable {
         // At least four connections from each of six peers.
         peers = min(max(shared / 8, 24), 1024)
         lingering = min(max(shared / 16, 4), 256)
-        let available = shared - peers - 2 * lingering
+        chunkFiles = min(max(shared / 512, 1), 16)
+        let available = shared - peers - 2 * lingering - (chunkFiles - 1)
         guard available > 0 else {
             throw StartFailure(
                 "this process is limited to \(descriptorLimit) file descriptors, and reserves \(descriptorLimit - available) for itself and its peers: raise the limit (ulimit -n)"

@@ -165,6 +165,14 @@ import Testing
         }
     }
 
+    @Test(arguments: 0...2) func eachOfAdjacentSyncsReportsItsFailure(position: Int) throws {
+        var syncs: [DiskOperation] = [.sync(path: "a"), .sync(path: "b")]
+        #expect(try perform([.create(path: "a"), .create(path: "b")] + syncs).syncNanoseconds.count == 2)
+        syncs.insert(.sync(path: "/dev/null"), at: position)
+        let outcome = try DiskExecutor(directory: folder.path, keepsFilesOpen: false).perform(syncs)
+        #expect(outcome == .failed(DiskFailure(operation: "sync", path: "\(folder.path)//dev/null", code: EINVAL)))
+    }
+
     @Test func whatFailsEndsTheJobThere() throws {
         let failure = try failure([
             .create(path: "a"), .write(path: "missing", offset: 0, bytes: [1]), .create(path: "b"),

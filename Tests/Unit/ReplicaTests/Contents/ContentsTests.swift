@@ -118,7 +118,7 @@ import Tiers
 
     /// The files of a sweep are removed in several jobs, the smallest id last.
     @Test(.slow) func aSweptChunkThatIsPromisedAgainBeforeItsRemovalStays() throws {
-        let all: [[UInt8]] = (0..<3 * UInt8(ChunkWriter.maximumFiles)).map { [$0] }
+        let all: [[UInt8]] = (0..<3 * UInt8(ChunkWriter.maximumRemovals)).map { [$0] }
         for bytes in all {
             #expect("\(try simulation.ask(.contents(.add(bytes, to: 1)), at: leader))".contains("done"))
         }

@@ -343,7 +343,7 @@ import Tiers
     @Test(arguments: [97, 128, 256, 1024, 20_000, 1_048_576])
     func bothPortsTogetherLeaveDescriptorsToTheLog(descriptorLimit: Int) throws {
         let limit = try ConnectionLimit(requested: nil, descriptorLimit: descriptorLimit)
-        #expect(limit.clients >= 1 && limit.peers >= 24 && limit.lingering >= 4)
-        #expect(limit.clients + limit.peers + 2 * limit.lingering + 64 <= descriptorLimit)
+        #expect(limit.clients >= 1 && limit.peers >= 24 && limit.lingering >= 4 && limit.chunkFiles >= 1)
+        #expect(limit.clients + limit.peers + 2 * limit.lingering + limit.chunkFiles - 1 + 64 <= descriptorLimit)
     }
 }
