@@ -42,6 +42,26 @@
         }
     }
 
+    /// Appends the bytes from `start` up to the first marked one, and returns its index; `bytes.count` if there is none.
+    /// It copies whole words while it searches, so there must be capacity for all bytes from `start` on.
+    @inline(__always)
+    mutating func append(_ bytes: Span<UInt8>, from start: Int, until marks: (UInt64) -> UInt64) -> Int {
+        var index = start
+        while index <= bytes.count &- 8 {
+            let word = bytes.word(at: index)
+            let found = marks(word) & .repeating(0x80)
+            append(word: word)
+            guard found == 0 else {
+                count &-= 8 &- found.trailingZeroBitCount / 8
+                return index &+ found.trailingZeroBitCount / 8
+            }
+            index &+= 8
+        }
+        let end = bytes.firstIndex(from: index, marking: marks)
+        append(bytes.extracting(index..<end))
+        return end
+    }
+
     @inlinable @inline(__always)
     public mutating func append(utf8 text: String) {
         let utf8 = text.utf8

@@ -156,8 +156,9 @@ public struct JSONTokenizer {
         var bytes: [UInt8] = []
         bytes.append(atMost: text.count) { output in
             var index = 0
-            while let escape = text.firstIndex(of: UInt8(ascii: "\\"), from: index), escape + 1 < text.count {
-                output.append(text.extracting(index..<escape))
+            while true {
+                let escape = output.append(text, from: index) { $0.marks(of: UInt8(ascii: "\\")) }
+                guard escape + 1 < text.count else { return output.append(text.extracting(escape...)) }
                 if let (scalar, length) = unicodeEscape(at: escape, in: text) {
                     UTF8.encode(scalar ?? "\u{FFFD}") { output.append($0) }
                     index = escape + length
@@ -166,7 +167,6 @@ public struct JSONTokenizer {
                     index = escape + 2
                 }
             }
-            output.append(text.extracting(index...))
         }
         return bytes
     }

@@ -123,6 +123,16 @@ public struct JSONWriter: Sendable {
         appendQuoted(text.span)
     }
 
+    /// Writes a key and a string, validating the bytes only once.
+    /// - Returns: false if they are not UTF-8. Nothing is written then.
+    public mutating func pair(_ name: StaticString, ifUTF8 text: [UInt8]) -> Bool {
+        guard UTF8Text.isValid(text) else { return false }
+        key(constant: name)
+        beforeValue()
+        appendQuoted(text.span)
+        return true
+    }
+
     /// Writes a Unix time as ``UTCTime/text(milliseconds:)`` does.
     public mutating func value(unixMilliseconds: UInt64) {
         beforeValue()
@@ -226,16 +236,23 @@ extension [UInt8] {
     /// Appends UTF-8 with the escapes that a JSON string must have and no others (RFC 8259 section 7).
     @inline(never)
     fileprivate mutating func appendJSONEscaped(_ text: Span<UInt8>) {
-        var start = 0
-        while start < text.count {
-            let end = text.endOfPlainJSON(from: start)
-            if start < end { append(atMost: end - start) { $0.append(text.extracting(start..<end)) } }
-            if end < text.count { appendJSONEscape(of: text[end]) }
-            start = end + 1
+        // In blocks, since one byte may become six.
+        for start in stride(from: 0, to: text.count, by: 512) {
+            let block = text.extracting(start...).extracting(first: 512)
+            append(atMost: 6 * block.count) { output in
+                var index = output.append(block, from: 0) { $0.marksOfJSONEscapes }
+                while index < block.count {
+                    output.appendJSONEscape(of: block[index])
+                    index = output.append(block, from: index + 1) { $0.marksOfJSONEscapes }
+                }
+            }
         }
     }
+}
 
-    private mutating func appendJSONEscape(of byte: UInt8) {
+extension ByteOutput {
+    @inline(__always)
+    fileprivate mutating func appendJSONEscape(of byte: UInt8) {
         append(UInt8(ascii: "\\"))
         switch byte {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"): append(byte)
@@ -245,10 +262,8 @@ extension [UInt8] {
         case 0x0C: append(UInt8(ascii: "f"))
         case 0x0D: append(UInt8(ascii: "r"))
         default:
-            append(atMost: 5) { output in
-                output.append("u")
-                output.appendHex(UInt64(byte), digitCount: 4)
-            }
+            append(UInt8(ascii: "u"))
+            appendHex(UInt64(byte), digitCount: 4)
         }
     }
 }

@@ -43,11 +43,7 @@ extension Span<UInt8> {
 
     /// The index of the first quote, backslash or control character from `start` on; `count` if there is none.
     @inlinable @inline(__always)
-    public func endOfPlainJSON(from start: Int) -> Int {
-        firstIndex(from: start) {
-            $0.marks(below: 0x20) | $0.marks(of: UInt8(ascii: "\"")) | $0.marks(of: UInt8(ascii: "\\"))
-        }
-    }
+    public func endOfPlainJSON(from start: Int) -> Int { firstIndex(from: start) { $0.marksOfJSONEscapes } }
 
     /// True if both have the same bytes, after `fold` has changed each word.
     @inlinable @inline(__always)
@@ -77,6 +73,12 @@ extension UInt64 {
 
     @inlinable @inline(__always)
     public func marks(of byte: UInt8) -> UInt64 { (self ^ .repeating(byte)).marks(below: 1) }
+
+    /// Marks the bytes that a JSON string must escape.
+    @inlinable @inline(__always)
+    var marksOfJSONEscapes: UInt64 {
+        marks(below: 0x20) | marks(of: UInt8(ascii: "\"")) | marks(of: UInt8(ascii: "\\"))
+    }
 
     /// The word with its ASCII letters in lower case.
     @inlinable @inline(__always)

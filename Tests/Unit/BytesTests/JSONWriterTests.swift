@@ -51,6 +51,17 @@ struct JSONWriterTests {
         #expect(text(writer.bytes) == #"{"a\"\n":1}"#)
     }
 
+    @Test("an escape is written and read at every place in a word and in a block", arguments: ["\"", "\n", "\u{1}"])
+    func places(character: String) throws {
+        for count in Array(0...17) + Array(503...521) {
+            let middle = String(repeating: "a", count: count)
+            for tail in ["", "é", "12345678", String(repeating: character, count: 600)] {
+                let value = JSONValue.string("\\\(middle)\(character)\(tail)")
+                #expect(try JSONParser.parse(value.encoded) == value)
+            }
+        }
+    }
+
     @Test(
         "every finite number reads back as itself",
         arguments: [

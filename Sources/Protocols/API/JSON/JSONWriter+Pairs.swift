@@ -129,11 +129,7 @@ extension JSONWriter {
 
     /// Writes the value of a key: as `value` if it is UTF-8, else in Base64 as `value_base64`.
     public mutating func pair(value: [UInt8]) {
-        if UTF8Text.isValid(value) {
-            pair("value", utf8: value)
-        } else {
-            pair("value_base64", Base64.encode(value))
-        }
+        if !pair("value", ifUTF8: value) { pair("value_base64", Base64.encode(value)) }
     }
 
     /// Writes what is known of the contents of a heap.
