@@ -19,6 +19,9 @@ public struct SerialMap<Value> {
     public subscript(key: UInt64) -> Value? { values[slot(of: key)] }
 
     @inlinable
+    public func contains(_ key: UInt64) -> Bool { keys[slot(of: key)] != nil }
+
+    @inlinable
     public mutating func set(_ value: consuming Value, forKey key: UInt64) {
         if 2 * (used + 1) > keys.count { grow() }
         let slot: Int = slot(of: key)
@@ -47,10 +50,12 @@ public struct SerialMap<Value> {
         return removed
     }
 
-    /// The slot at which the search for a key starts: Fibonacci hashing (Knuth, TAOCP 6.4).
+    /// The slot at which the search for a key starts: Fibonacci hashing (Knuth, TAOCP 6.4) of groups of eight keys, so
+    /// that consecutive requests share cache lines.
     @inlinable
     func home(of key: UInt64) -> Int {
-        Int(truncatingIfNeeded: (key &* 0x9E37_79B9_7F4A_7C15) &>> UInt64(64 - keys.count.trailingZeroBitCount))
+        let group: UInt64 = ((key &>> 3) &* 0x9E37_79B9_7F4A_7C15) &>> UInt64(64 - keys.count.trailingZeroBitCount)
+        return Int(truncatingIfNeeded: group & ~7 | key & 7)
     }
 
     /// The slot that has the key, or the empty one where it belongs.

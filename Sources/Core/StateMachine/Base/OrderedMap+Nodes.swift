@@ -1,3 +1,5 @@
+import Bytes
+
 extension OrderedMap {
     /// A run of leaves.
     ///
@@ -117,6 +119,7 @@ extension OrderedMap {
 
         /// Sets the value of `key` and returns the one it had.
         func put(_ key: [UInt8], making make: ([UInt8], Value?) -> Value) -> Value? {
+            invariant(keys.has(count: values.count), "a leaf has as many keys as values")
             let position = keys.lowerBound(of: key)
             if keys.has(key, at: position) {
                 let previous = values[position]
@@ -144,9 +147,7 @@ extension OrderedMap {
         func split(around key: [UInt8]) -> Leaf {
             let last = count - 1
             let middle = keys[last] == key ? last : count / 2
-            let upper = Leaf(keys: keys.split(at: middle), values: Array(values[middle...]))
-            values = Array(values[..<middle])
-            return upper
+            return Leaf(keys: keys.split(at: middle), values: values.split(at: middle))
         }
 
         /// Takes over the entries of the next leaf.

@@ -6,6 +6,10 @@ import Bytes
 /// step. It compares *heads* instead: the eight bytes that follow the prefix which all keys here share, side by side in
 /// one array. Only keys whose heads are equal are looked at themselves, which among neighbours is rare.
 struct SortedKeys: Sendable {
+    /// Among up to this many heads, a search first reads one in each cache line. These loads overlap, whereas those of
+    /// a binary search wait for each other.
+    private static let scannedCount: Int = 256
+
     /// - Invariant: ascends; strictly, except in ``KeyedOffsets``.
     private(set) var keys: [[UInt8]] = []
 
@@ -22,6 +26,10 @@ struct SortedKeys: Sendable {
     }
 
     var count: Int { keys.count }
+
+    /// True if there are this many keys. It reads every array at once, so their cache misses overlap.
+    @inline(__always)
+    func has(count: Int) -> Bool { (keys.count ^ count) | (heads.count ^ count) | (prefix.count & .min) == 0 }
 
     subscript(index: Int) -> [UInt8] { keys[index] }
 
@@ -42,10 +50,9 @@ struct SortedKeys: Sendable {
     func index(of key: [UInt8]) -> Int? {
         guard key.count >= prefix.count else { return nil }
         let head = KeyOrder.head(of: key, from: prefix.count)
-        let index = heads.indices.partitionPoint {
-            heads[$0] > head || (heads[$0] == head && !KeyOrder.precedes(keys[$0], key))
-        }
-        return index < heads.count && heads[index] == head && KeyOrder.areEqual(keys[index], key) ? index : nil
+        let places: Range<Int> = places(of: head)
+        let index: Int = places.dropLast().partitionPoint { !KeyOrder.precedes(keys[$0], key) }
+        return !places.isEmpty && KeyOrder.areEqual(keys[index], key) ? index : nil
     }
 
     /// True if `key` is at `index`, which may be `count`. Reads the stored key only if the heads are equal.
@@ -73,17 +80,38 @@ struct SortedKeys: Sendable {
 
     /// Takes the keys from `index` on away.
     mutating func split(at index: Int) -> SortedKeys {
-        let upper = SortedKeys(Array(keys[index...]))
-        // A new array, which is as large as it must be.
-        keys = Array(keys[..<index])
-        rebuild()
+        var upper: SortedKeys = SortedKeys()
+        (upper.keys, upper.heads, upper.prefix) = (keys.split(at: index), heads.split(at: index), prefix)
+        upper.lengthenPrefix()
+        lengthenPrefix()
         return upper
+    }
+
+    /// Reads all keys only if they share more than `prefix`.
+    private mutating func lengthenPrefix() {
+        guard let first = keys.first, let last = keys.last else { return rebuild() }
+        if KeyOrder.sharedPrefixCount(first, last) > prefix.count { rebuild() }
     }
 
     /// Adds keys that all sort after those here.
     mutating func append(_ more: some Sequence<[UInt8]>) {
         keys += more
         rebuild()
+    }
+
+    /// The indexes of the keys with this head, or the empty range at which they would be.
+    @inline(__always)
+    private func places(of head: UInt64) -> Range<Int> {
+        var range: Range<Int> = heads.indices
+        if heads.count <= Self.scannedCount {
+            var groups: Int = 0
+            for group in 0..<heads.count / 8 { groups &+= heads[8 &* group &+ 7] < head ? 1 : 0 }
+            range = 8 * groups..<min(8 * groups + 7, heads.count)
+        }
+        let start: Int = range.partitionPoint { heads[$0] >= head }
+        guard start < heads.count, heads[start] == head else { return start..<start }
+        guard start + 1 < heads.count, heads[start + 1] == head else { return start..<start + 1 }
+        return start..<(start..<heads.count).partitionPoint { heads[$0] > head }
     }
 
     /// Finds the prefix anew: all keys share what the first and the last one do.
@@ -105,7 +133,7 @@ struct SortedKeys: Sendable {
             return KeyOrder.precedes(key, prefix) ? 0 : keys.count
         }
         let head = KeyOrder.head(of: key, from: prefix.count)
-        return heads.indices.partitionPoint { heads[$0] > head || (heads[$0] == head && !isBelow(keys[$0])) }
+        return places(of: head).partitionPoint { !isBelow(keys[$0]) }
     }
 }
 
@@ -115,5 +143,21 @@ extension Array {
     mutating func insertSparingly(_ element: Element, at index: Int) {
         if count == capacity { reserveCapacity(count + count / 8 + 8) }
         insert(element, at: index)
+    }
+
+    /// Takes the elements from `index` on away. Neither array has spare capacity afterwards.
+    mutating func split(at index: Int) -> [Element] {
+        let upper: [Element] = takeLast(count - index)
+        self = takeLast(index)
+        return upper
+    }
+
+    /// Moves the elements. A copy would retain each one, and so wait for memory that was not used for long.
+    private mutating func takeLast(_ count: Int) -> [Element] {
+        // Safe: it initializes all elements.
+        unsafe Array(unsafeUninitializedCapacity: count) { buffer, initialized in
+            for index in (0..<count).reversed() { unsafe buffer.initializeElement(at: index, to: removeLast()) }
+            initialized = count
+        }
     }
 }
