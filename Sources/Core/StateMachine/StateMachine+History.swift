@@ -41,18 +41,18 @@ extension StateMachine {
     mutating func trimRevisions() {
         let limit: Int = historyLimit
         guard diskFormat >= .v7 else {
-            return history.revisions.trim(toBytes: limit, count: Self.formerHistoryLimits.count)
+            return history.revisions.trim(toBytes: limit, count: Self.formerHistoryLimits.count, keys: keys.map)
         }
-        history.revisions.evictCompacted()
+        history.revisions.evictCompacted(keys: keys.map)
         // A large step, so that the oldest revision is still there when a client that was sent to it comes back.
-        if history.revisions.bytes > limit { history.revisions.trim(toBytes: limit - limit / 4) }
+        if history.revisions.bytes > limit { history.revisions.trim(toBytes: limit - limit / 4, keys: keys.map) }
     }
 
     /// Drops the evicted changes before a revision from memory. The replicated state does not change.
     /// - Returns: a value that retains them, so that another thread can free them.
     public mutating func releaseHistory(before revision: Int64) -> any Sendable {
         let garbage: ChangeLog = history.revisions.log
-        history.revisions.release(before: revision)
+        history.revisions.release(before: revision, keys: keys.map)
         return garbage
     }
 }

@@ -23,7 +23,7 @@ extension StateMachine {
 
     private mutating func purge(includingHistory: Bool, isPartial: Bool) {
         let mark = purges.mark
-        if includingHistory { history.evict(through: mark.index, etcdRevision: mark.etcdRevision) }
+        if includingHistory { history.evict(through: mark.index, etcdRevision: mark.etcdRevision, store: keys) }
         idempotencyTable.redact(through: mark.clock)
         retries.redact()
         leases.dropKeys { [keys] in keys.get($0.key)?.revision != $0.revision }

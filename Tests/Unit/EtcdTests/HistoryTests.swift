@@ -93,7 +93,7 @@ import Tiers
         store.compact(4)
         #expect(store.state.historyStatus.changeCount == 2 && store.state.historyStatus.evictedBytes == 2 * 257 + 1)
         #expect(store.state.keyspace.oldestStart == 4 && store.state.keyspace.eventFloor == 0)
-        var evicted = try #require(store.state.history.revisions.log.first?.newValue)
+        var evicted = try #require(store.state.history.revisions.log.oldEntry(at: 1)?.versioned.value)
         store.state.history.keys.evict(through: store.state.lastApplied)
         _ = store.state.releaseHistory(before: 4)
         #expect(store.state.keyspace.eventFloor == 4 && store.listing(at: 4) == "a=3@4")
@@ -103,20 +103,26 @@ import Tiers
         #expect(address == writtenAddress)
     }
 
-    @Test(arguments: [1, 1 << 32 - 1, 1 << 32, .max] as [Int64], [0, 1, .min] as [Int64])
+    @Test(arguments: [1, 1 << 16 - 1, 1 << 16, 1 << 47, .max] as [Int64], [0, 1, .min] as [Int64])
     func theHistoryKeepsNumbersOfAnySize(number: Int64, lease: Int64) {
         var entry = KeyEntry(Versioned(value: [], revision: .max), hash: .zero)
         entry.begin(.make(created: number - 1, modified: number, version: number, lease: lease))
-        var block = ChangeBlock()
+        var block = ChangeBlock(firstRevision: 1)
         for _ in 0..<ChangeBlock.capacity {
-            block.append(
-                KeyChange(revision: number, key: [1], before: entry, after: entry), links: .init(), totals: .init())
+            block.append(KeyChange(revision: number, key: [1], before: entry, after: entry), links: .init())
         }
-        for found in [block.oldEntry(at: 0), block.newEntry(at: ChangeBlock.capacity - 1)] {
+        #expect(block.revision(at: 1) == number)
+        for found in [block.oldEntry(at: 0), block.oldEntry(at: ChangeBlock.capacity - 1)] {
             #expect(found?.versioned == entry.versioned)
             #expect(
                 [found?.created, found?.modified, found?.version, found?.lease] == [number - 1, number, number, lease])
         }
+    }
+
+    @Test(arguments: [1, 1 << 47 - 1, 1 << 47] as [Int64], [0, 1, 1 << 47 - 1 << 32, 1 << 47 - 1, .max] as [Int64])
+    func aKeyKeepsRevisionsOfAnySizeAndDistance(modified: Int64, created: Int64) {
+        let life = KeyLife.make(created: created, modified: modified, version: 0xFFFF, lease: 0)
+        #expect([life.created, life.modified, life.version] == [created, modified, 0xFFFF])
     }
 
     @Test func aFullHistoryLosesAQuarterAtOnceByTheSmallestLimit() throws {

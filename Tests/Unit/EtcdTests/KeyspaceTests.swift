@@ -56,7 +56,8 @@ import Tiers
     @Test func thePastIsDroppedByWholeRevisions() {
         store.write(.together([.set("a"), .set("b")]))
         store.write(.set("c"))
-        store.state.history.revisions.trim(toBytes: store.state.history.revisions.bytes - 1)
+        let (bytes, keys) = (store.state.history.revisions.bytes, store.state.keys.map)
+        store.state.history.revisions.trim(toBytes: bytes - 1, keys: keys)
         #expect(store.state.history.revisions.count == 1 && store.state.keyspace.oldestStart == 3)
         #expect(store.listing(at: 2) == "a=@2 b=@2" && store.listing(at: 1) == EtcdError.compacted.message)
     }

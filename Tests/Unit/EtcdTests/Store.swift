@@ -47,7 +47,8 @@ final class Store {
     }
 
     func forgetThePast() {
-        state.history.revisions.trim(toBytes: 0)
+        let keys = state.keys.map
+        state.history.revisions.trim(toBytes: 0, keys: keys)
         _ = state.releaseHistory(before: .max)
     }
 

@@ -31,6 +31,13 @@ struct KeyEntry: Sendable {
         self.life = life
     }
 
+    /// The same version with its hash.
+    func hashed(with key: [UInt8]) -> KeyEntry {
+        var entry: KeyEntry = KeyEntry(versioned, hash: .entry(key, versioned.value, revision: versioned.revision))
+        if let life { entry.begin(life) }
+        return entry
+    }
+
     /// - Precondition: it has none yet.
     mutating func begin(_ life: KeyLife) {
         var hasher = ElementHasher(.keyLife)
@@ -51,15 +58,17 @@ struct KeyEntry: Sendable {
 ///
 /// Unchecked: `place` is set before another thread can see the object.
 class KeyLife: @unchecked Sendable, ByteEncodable {
-    /// The form with a lease, or with a version beyond 32 bits. It takes 64 bytes instead of 48.
+    /// The form with a lease, or with numbers that do not fit the other. It takes 64 bytes instead of 32.
     private final class Wide: KeyLife, @unchecked Sendable {
-        private let numbers: (version: Int64, lease: Int64)
+        private let numbers: (created: Int64, modified: Int64, version: Int64, lease: Int64)
 
         init(created: Int64, modified: Int64, version: Int64, lease: Int64) {
-            numbers = (version, lease)
-            super.init(created: created, modified: modified, shortVersion: 0)
+            numbers = (created, modified, version, lease)
+            super.init(modifiedAndVersion: 0, age: 0)
         }
 
+        override var created: Int64 { numbers.created }
+        override var modified: Int64 { numbers.modified }
         override var version: Int64 { numbers.version }
         override var lease: Int64 { numbers.lease }
     }
@@ -67,28 +76,31 @@ class KeyLife: @unchecked Sendable, ByteEncodable {
     /// The most bytes that it takes.
     static let overhead = 64
 
-    /// In etcd's revisions.
-    final let created, modified: Int64
-    private let shortVersion: UInt32
+    /// In 47 and 16 bits.
+    private let modifiedAndVersion: Int64
+    /// `modified` less `created`.
+    private let age: UInt32
     /// The place of its change in this node's ``ChangeLog``, which sets and checks it. No part of the state.
     final var place: Int32 = -1
 
-    private init(created: Int64, modified: Int64, shortVersion: UInt32) {
-        self.created = created
-        self.modified = modified
-        self.shortVersion = shortVersion
+    private init(modifiedAndVersion: Int64, age: UInt32) {
+        self.modifiedAndVersion = modifiedAndVersion
+        self.age = age
     }
 
+    /// In etcd's revisions.
+    var created: Int64 { modifiedAndVersion >> 16 - Int64(age) }
+    var modified: Int64 { modifiedAndVersion >> 16 }
     /// The puts since its creation.
-    var version: Int64 { Int64(shortVersion) }
+    var version: Int64 { modifiedAndVersion & 0xFFFF }
     /// 0 for none.
     var lease: Int64 { 0 }
 
     static func make(created: Int64, modified: Int64, version: Int64, lease: Int64) -> KeyLife {
-        guard lease == 0, let shortVersion = UInt32(exactly: version) else {
+        guard lease == 0, modified >> 47 == 0, version >> 16 == 0, let age = UInt32(exactly: modified &- created) else {
             return Wide(created: created, modified: modified, version: version, lease: lease)
         }
-        return KeyLife(created: created, modified: modified, shortVersion: shortVersion)
+        return KeyLife(modifiedAndVersion: modified << 16 | version, age: age)
     }
 
     /// The life of an entry that replaces `previous` at a revision.

@@ -92,18 +92,26 @@ struct SnapshotCursor: Sendable {
     var written: Set<[UInt8]> = []
 
     /// Writes the entries of a map, from this place on, until the frame is full.
+    /// - Parameter size: about the bytes that a value needs. The sizes of a leaf are read first, so that their cache
+    ///   misses overlap.
     /// - Returns: `true` when nothing is left.
+    @inline(__always)
     mutating func write<Value>(
-        _ map: OrderedMap<Value>, to writer: inout ByteWriter,
+        _ map: OrderedMap<Value>, to writer: inout ByteWriter, size: (borrowing Value) -> Int = { _ in 0 },
         _ encode: (_ key: [UInt8], _ value: Value, inout ByteWriter) -> Void
     ) -> Bool {
         var next: [UInt8]?
-        map.forEach(from: key) { key, value in
-            guard writer.count < SnapshotFormat.frameSize else {
-                next = key
-                return false
+        map.forEachLeaf(from: key) { keys, values, places in
+            var needed: Int = 0
+            for place in places { needed &+= keys[place].count &+ size(values[place]) }
+            writer.bytes.append(atMost: max(0, min(needed, SnapshotFormat.frameSize - writer.count))) { _ in }
+            for place in places {
+                guard writer.count < SnapshotFormat.frameSize else {
+                    next = keys[place]
+                    return false
+                }
+                encode(keys[place], values[place], &writer)
             }
-            encode(key, value, &writer)
             return true
         }
         key = next ?? []

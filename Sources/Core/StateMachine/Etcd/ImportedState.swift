@@ -41,7 +41,7 @@ public struct ImportedState {
 
     /// The share of the history's budget that a change takes, in bytes.
     public static func cost(ofChangeTo key: [UInt8], replacing before: ImportedEntry?) -> Int {
-        ChangeLog.Totals.cost(keyCount: key.count, replacedCount: before?.value.count ?? 0)
+        ChangeTotals.cost(keyCount: key.count, replacedCount: before?.value.count ?? 0)
     }
 
     /// Adds a current key. Keys must ascend.

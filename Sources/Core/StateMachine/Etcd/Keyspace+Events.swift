@@ -22,7 +22,7 @@ extension Keyspace {
         from first: Int64, skipping skipped: Int = 0, _ body: (_ key: [UInt8], _ revision: Int64) -> Bool
     ) {
         for place in revisions.log.places(from: first).dropFirst(skipped) {
-            guard body(revisions.log[place].key, revisions.log[place].revision) else { return }
+            guard body(revisions.log.key(at: place), revisions.log.revision(at: place)) else { return }
         }
     }
 
@@ -54,7 +54,7 @@ extension Keyspace {
             return page(of: watch, at: places, through: last)
         }
         // A page that reached this far would end within a large revision.
-        let far: Int64 = revisions.log[places.lowerBound + Self.page.changes + Self.largeRevision].revision
+        let far: Int64 = revisions.log.revision(at: places.lowerBound + Self.page.changes + Self.largeRevision)
         return far == first ? nil : page(of: watch, at: places, through: min(last, far - 1))
     }
 
@@ -69,7 +69,7 @@ extension Keyspace {
         let keys: KeyRange = watch.keys
         let wanted: (puts: Bool, deletes: Bool) = (!watch.filters.contains(.noPut), !watch.filters.contains(.noDelete))
         for place in places {
-            let change = revisions.log[place]
+            let change = (revision: revisions.log.revision(at: place), key: revisions.log.key(at: place))
             guard change.revision <= end else { break }
             let isFull = page.examined >= Self.page.changes || page.byteCount >= Self.page.bytes
             if isFull, change.revision > last {
@@ -78,11 +78,13 @@ extension Keyspace {
             }
             last = change.revision
             page.examined += 1
-            guard keys.contains(change.key), change.newValue == nil ? wanted.deletes : wanted.puts else { continue }
+            guard keys.contains(change.key) else { continue }
+            let isDelete: Bool = revisions.log.isDelete(at: place)
+            guard isDelete ? wanted.deletes : wanted.puts else { continue }
             var event = WatchEvent()
-            event.type = change.newValue == nil ? .delete : .put
+            event.type = isDelete ? .delete : .put
             event.kv =
-                revisions.log.newEntry(at: place).map { KeyValue(change.key, $0) }
+                revisions.log.newEntry(at: place, keys: self.keys.map).map { KeyValue(change.key, $0) }
                 ?? .with { ($0.key, $0.modRevision) = (change.key, last) }
             if watch.prevKV { event.prevKV = revisions.log.oldEntry(at: place).map { KeyValue(change.key, $0) } }
             page.byteCount += event.byteCount

@@ -33,7 +33,7 @@ extension Keyspace {
                 guard place >= later.lowerBound, let last = log.oldEntry(at: place), last.created <= wanted,
                     let entry = log.entry(before: later.lowerBound, leadingTo: place)
                 else { continue }
-                isWanted = body(log[place].key, entry)
+                isWanted = body(log.key(at: place), entry)
             }
         }
         func visit(_ key: [UInt8], _ present: KeyEntry) -> Bool {
@@ -59,7 +59,8 @@ extension Keyspace {
         let later: Range<Int> = changes(after: wanted)
         var hash: UInt32 = UInt32(truncatingIfNeeded: keys.hash.low)
         if !later.isEmpty {
-            hash &-= revisions.log.totals.keysHash &- revisions.log.totals(before: later.lowerBound).keysHash
+            let earlier: ChangeTotals = revisions.log.totals(before: later.lowerBound, keys: keys.map)
+            hash &-= revisions.log.totals.keysHash &- earlier.keysHash
         }
         // Inverted, since clients take 0 for no hash.
         return ~hash

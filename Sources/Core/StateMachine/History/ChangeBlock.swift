@@ -8,80 +8,154 @@ struct KeyChange: Sendable {
     var before, after: KeyEntry?
 }
 
-/// Consecutive changes of a ``ChangeLog``. A change needs no allocation of its own: it shares its key and values with
-/// the store and with other changes, and its other numbers are varints.
+/// Consecutive changes of a ``ChangeLog``, as bytes. A change has no allocation of its own, and shares its key.
+///
+/// It stores only the entry that it replaced. The one that it wrote is in the key's next change, or in the store.
 struct ChangeBlock: Sendable {
-    /// The distances back to two earlier versions of a key; 0 for none. `skip` leads to the version whose number lacks
+    /// The distances to other changes of the same key; 0 for none. `skip` leads back to the version whose number lacks
     /// the lowest set bit, so that a search among n versions takes O(log² n) steps.
     struct Links: Sendable {
         var previous: UInt32 = 0
         var skip: UInt32 = 0
+        var next: UInt32 = 0
     }
 
-    struct Record: Sendable {
-        let revision: Int64
-        fileprivate(set) var key: [UInt8]
-        /// `nil` for a creation, and for a delete.
-        fileprivate(set) var oldValue, newValue: [UInt8]?
-        let links: Links
-        /// Of the changes before this one.
-        let totals: ChangeLog.Totals
-        /// The offsets in `numbers` of the old and the new version.
-        fileprivate let oldStart, newStart: UInt16
+    /// A replaced entry, without a copy of its bytes.
+    struct Replaced {
+        let index: UInt64
+        /// An encoded ``KeyLife``; empty if it has none.
+        let life: ArraySlice<UInt8>
+        let value: ArraySlice<UInt8>
     }
 
-    /// Small, since the first write after a copy of the state copies the last block. A change has at most 102 bytes of
-    /// numbers, so their offsets fit 16 bits.
+    private final class Marker: Sendable {}
+
+    private enum Flag {
+        static let isDelete: UInt8 = 1
+        /// The item ends with the replaced value's index in `values`, or with that value itself.
+        static let sharesValue: UInt8 = 2
+        static let hasValue: UInt8 = 4
+    }
+
+    /// Small, since the first write after a copy of the state copies a block. An index in `values` fits one byte.
     static let capacity: Int = 256
+    /// The largest value that ``pack()`` copies, in bytes. An array of its own takes about 50 more.
+    static let packedValueSize: Int = 512
 
-    private(set) var records: [Record] = []
-    /// For each version: the index of its entry as a varint, a flag, and its ``KeyLife`` if it has one.
-    private var numbers = ByteWriter(reserving: 32 * capacity)
+    private let firstRevision: Int64
+    private(set) var keys: [[UInt8]] = []
+    var links: [Links] = []
+    /// An item for each change: flags, and the revision less `firstRevision` as a varint. For a replaced entry follow
+    /// its index as a varint, its life behind a length, and its value as the flags say.
+    private var items: [UInt8] = []
+    /// The offset of each item.
+    private var starts: [UInt32] = []
+    private var values: [[UInt8]] = []
+    /// Shared with each copy of this block.
+    private var copies: Marker = Marker()
 
-    init() { records.reserveCapacity(Self.capacity) }
+    init(firstRevision: Int64) { self.firstRevision = firstRevision }
 
-    mutating func append(_ change: KeyChange, links: Links, totals: ChangeLog.Totals) {
-        invariant(records.count < Self.capacity, "a change is appended to a full block")
-        let oldStart = appendNumbers(of: change.before)
-        let newStart = appendNumbers(of: change.after)
-        records.append(
-            Record(
-                revision: change.revision, key: change.key, oldValue: change.before?.versioned.value,
-                newValue: change.after?.versioned.value, links: links, totals: totals, oldStart: oldStart,
-                newStart: newStart))
-        // Frees the unused capacity.
-        if records.count == Self.capacity { numbers.bytes = [] + numbers.bytes }
-    }
-
-    /// Releases the key and the values of a dropped change.
-    mutating func clear(at offset: Int) {
-        records[offset].key = []
-        records[offset].oldValue = nil
-        records[offset].newValue = nil
-    }
-
-    func oldEntry(at offset: Int) -> KeyEntry? { entry(records[offset].oldValue, from: records[offset].oldStart) }
-
-    func newEntry(at offset: Int) -> KeyEntry? { entry(records[offset].newValue, from: records[offset].newStart) }
-
-    private mutating func appendNumbers(of entry: KeyEntry?) -> UInt16 {
-        let start = UInt16(numbers.count)
-        guard let entry else { return start }
-        numbers.appendVarint(entry.versioned.revision)
-        numbers.append(flag: entry.life != nil)
-        entry.life?.encode(into: &numbers)
-        return start
-    }
-
-    private func entry(_ value: [UInt8]?, from start: UInt16) -> KeyEntry? {
-        guard let value else { return nil }
-        var reader = ByteReader(numbers.bytes[Int(start)...])
-        do {
-            let versioned = Versioned(value: value, revision: try reader.readVarint())
-            return KeyEntry(
-                past: versioned, life: try reader.readFlag() ? KeyLife.read(from: &reader, limit: .max) : nil)
-        } catch {
-            invariantFailure("the numbers of a change are corrupt: \(error)")
+    /// - Precondition: revisions do not descend.
+    mutating func append(_ change: borrowing KeyChange, links new: Links) {
+        invariant(keys.count < Self.capacity, "a change is appended to a full block")
+        if keys.isEmpty {
+            keys.reserveCapacity(Self.capacity)
+            links.reserveCapacity(Self.capacity)
+            starts.reserveCapacity(Self.capacity)
         }
+        keys.append(change.key)
+        links.append(new)
+        starts.append(UInt32(items.count))
+        var writer: ByteWriter = ByteWriter()
+        swap(&writer.bytes, &items)
+        writer.append((change.after == nil ? Flag.isDelete : 0) | (change.before == nil ? 0 : Flag.sharesValue))
+        writer.appendVarint(UInt64(change.revision - firstRevision))
+        if let before = change.before {
+            writer.appendVarint(before.versioned.revision)
+            let length: Int = writer.count
+            writer.append(0 as UInt8)
+            before.life?.encode(into: &writer)
+            writer.bytes[length] = UInt8(writer.count - length - 1)
+            writer.append(UInt8(values.count))
+            values.append(before.versioned.value)
+        }
+        swap(&writer.bytes, &items)
+    }
+
+    /// Copies the small values into the items, and frees unused capacity. It does nothing while a copy of the state,
+    /// such as a snapshot, has the block, since that keeps the values in memory.
+    mutating func pack() {
+        if isKnownUniquelyReferenced(&copies) { rewrite(from: 0) { $0.count <= Self.packedValueSize } }
+    }
+
+    /// Releases the keys and values of the changes before an offset, which must not be read again.
+    mutating func clear(before offset: Int) {
+        for dropped in 0..<offset { keys[dropped] = [] }
+        rewrite(from: offset) { _ in false }
+    }
+
+    private mutating func rewrite(from first: Int, copying isCopied: ([UInt8]) -> Bool) {
+        let old: ChangeBlock = self
+        (items, values) = ([], [])
+        items.reserveCapacity(old.values.reduce(old.items.count) { $0 + (isCopied($1) ? $1.count : 0) })
+        for offset in starts.indices {
+            starts[offset] = UInt32(items.count)
+            guard offset >= first else { continue }
+            let item: ArraySlice<UInt8> = old.item(at: offset)
+            items += item
+            guard (item.first ?? 0) & Flag.sharesValue != 0 else { continue }
+            let value: [UInt8] = old.values[Int(items.removeLast())]
+            if isCopied(value) {
+                items[Int(starts[offset])] ^= Flag.sharesValue | Flag.hasValue
+                items += value
+            } else {
+                items.append(UInt8(values.count))
+                values.append(value)
+            }
+        }
+    }
+
+    // MARK: Reading
+
+    func isDelete(at offset: Int) -> Bool { items[Int(starts[offset])] & Flag.isDelete != 0 }
+
+    func revision(at offset: Int) -> Int64 {
+        var reader: ByteReader = ByteReader(items[(Int(starts[offset]) + 1)...])
+        return firstRevision + Int64(Self.intact { () throws(ByteReader.Failure) in try reader.readVarint() })
+    }
+
+    /// `nil` for a creation.
+    func replaced(at offset: Int) -> Replaced? {
+        var reader: ByteReader = ByteReader(item(at: offset))
+        return Self.intact { () throws(ByteReader.Failure) in
+            let flags: UInt8 = try reader.readUInt8()
+            guard flags & (Flag.sharesValue | Flag.hasValue) != 0 else { return nil }
+            // discarded: it is the revision
+            _ = try reader.readVarint()
+            return Replaced(
+                index: try reader.readVarint(), life: try reader.readLengthPrefixedSlice(maxCount: .max),
+                value: flags & Flag.hasValue != 0
+                    ? try reader.readSlice(reader.remaining) : values[Int(try reader.readUInt8())][...])
+        }
+    }
+
+    /// The same as an entry. Only a packed value is copied.
+    func oldEntry(at offset: Int) -> KeyEntry? {
+        guard let replaced = replaced(at: offset) else { return nil }
+        var reader: ByteReader = ByteReader(replaced.life)
+        return KeyEntry(
+            past: Versioned(value: Array(replaced.value), revision: replaced.index),
+            life: reader.isAtEnd
+                ? nil : Self.intact { () throws(ByteReader.Failure) in try KeyLife.read(from: &reader, limit: .max) })
+    }
+
+    private func item(at offset: Int) -> ArraySlice<UInt8> {
+        items[Int(starts[offset])..<(offset + 1 < starts.count ? Int(starts[offset + 1]) : items.count)]
+    }
+
+    @inline(__always)
+    private static func intact<Value>(_ read: () throws(ByteReader.Failure) -> Value) -> Value {
+        do { return try read() } catch { invariantFailure("a change in memory is corrupt: \(error)") }
     }
 }

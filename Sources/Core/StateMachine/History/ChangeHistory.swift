@@ -26,6 +26,8 @@ struct ChangeHistory: Sendable {
         return EventPosition(revision: revision, number: 0)
     }
 
+    mutating func append(_ change: borrowing KeyChange) { revisions.append(change, sparing: keys.count) }
+
     /// Adds the next change of a session log or a heap that the entry of this revision makes.
     mutating func append(
         _ resource: Resource, _ kind: ResourceChange.Kind, _ detail: ChangeDetail? = nil, revision: UInt64
@@ -58,10 +60,10 @@ struct ChangeHistory: Sendable {
     }
 
     /// Drops the changes up to an entry, at which etcd's API was at `etcdRevision`.
-    mutating func evict(through index: UInt64, etcdRevision: Int64) {
+    mutating func evict(through index: UInt64, etcdRevision: Int64, store: borrowing KeyValueStore) {
         keys.evict(through: index)
         resources.evict(through: index)
-        revisions.evict(through: etcdRevision)
+        revisions.evict(through: etcdRevision, keys: store.map)
     }
 
     /// Forgets all changes: the history is complete from these revisions on.

@@ -4,36 +4,17 @@ import Bytes
 ///
 /// A change keeps its place until it is dropped. Places differ between nodes, so no result of a command may depend on
 /// them. A copy takes O(1).
-struct ChangeLog: Sendable, RandomAccessCollection {
-    /// Sums over all changes before a place. The difference of two is the sum over a span.
-    struct Totals: Sendable {
-        /// The memory that only the changes retain: a written value belongs to the next change, or to the store.
-        var bytes: Int = 0
-        var hash: StateHash = .zero
-        /// The effect on the low 32 bits of the hash of all keys.
-        var keysHash: UInt32 = 0
-
-        fileprivate mutating func add(_ change: KeyChange) {
-            let replaced: UInt64 = change.before?.hash.low ?? 0
-            let written: UInt64 = change.after?.hash.low ?? 0
-            var hasher: ElementHasher = ElementHasher(.keyChange)
-            hasher.add(UInt64(change.revision))
-            hasher.add(replaced, written)
-            hash += hasher.finish()
-            bytes += Self.cost(keyCount: change.key.count, replacedCount: change.before?.versioned.value.count ?? 0)
-            keysHash &+= UInt32(truncatingIfNeeded: written &- replaced)
-        }
-
-        /// The bytes that one change counts for, by the sizes of its key and of the value that it replaces.
-        /// It is an upper bound for what is allocated. All releases must agree on it, since it decides what is evicted.
-        static func cost(keyCount: Int, replacedCount: Int) -> Int { 256 + keyCount + replacedCount }
-    }
-
+///
+/// The functions that take `keys` need the present ones, which have the entry that each key's last change wrote.
+struct ChangeLog: Sendable {
+    typealias Keys = OrderedMap<KeyEntry>
     private typealias Links = ChangeBlock.Links
 
     /// Consecutive changes. Only the last run grows.
     private struct Run: Sendable {
         var blocks: [ChangeBlock] = []
+        /// The totals before some of its changes, ascending, and always before its first one.
+        var checkpoints: [(place: Int, totals: ChangeTotals)] = []
         var creations: KeyedOffsets = KeyedOffsets()
         var deletions: KeyedOffsets = KeyedOffsets()
         /// The lowest create revision of a deleted key.
@@ -41,6 +22,8 @@ struct ChangeLog: Sendable, RandomAccessCollection {
     }
 
     static let runLength: Int = 4096
+    /// Totals between checkpoints are computed again, which hashes less than this many bytes.
+    private static let checkpointBytes: Int = 16 << 10
     /// The bits of a place that ``KeyLife`` keeps. So many changes would take 200 GB even without values.
     private static let placeMask = Int(Int32.max)
 
@@ -48,69 +31,126 @@ struct ChangeLog: Sendable, RandomAccessCollection {
     private(set) var floor: Int64
     private(set) var startIndex: Int = 0
     private(set) var endIndex: Int = 0
-    private(set) var totals: Totals = Totals()
+    /// The totals before `startIndex` and before `endIndex`.
+    private(set) var dropped: ChangeTotals = ChangeTotals()
+    private(set) var totals: ChangeTotals = ChangeTotals()
+    /// The bytes of the changes since the last checkpoint, with the values that they wrote.
+    private var bytesSinceCheckpoint: Int = 0
+    /// The first place of the next block to pack.
+    private var packedEnd: Int = 0
     /// The first one has `startIndex`.
     private var runs: [Run] = []
 
     init(floor: Int64 = 0) { self.floor = floor }
 
-    subscript(place: Int) -> ChangeBlock.Record { block(of: place).records[place % ChangeBlock.capacity] }
+    var count: Int { endIndex - startIndex }
+
+    func key(at place: Int) -> [UInt8] { read(place) { $0.keys[$1] } }
+
+    func revision(at place: Int) -> Int64 { read(place) { $0.revision(at: $1) } }
+
+    func isDelete(at place: Int) -> Bool { read(place) { $0.isDelete(at: $1) } }
 
     /// The entry that a change replaced; `nil` for a creation.
-    func oldEntry(at place: Int) -> KeyEntry? { block(of: place).oldEntry(at: place % ChangeBlock.capacity) }
+    func oldEntry(at place: Int) -> KeyEntry? { read(place) { $0.oldEntry(at: $1) } }
+
+    /// The same without a copy.
+    func replaced(at place: Int) -> ChangeBlock.Replaced? { read(place) { $0.replaced(at: $1) } }
 
     /// The entry that a change wrote; `nil` for a delete.
-    func newEntry(at place: Int) -> KeyEntry? { block(of: place).newEntry(at: place % ChangeBlock.capacity) }
+    func newEntry(at place: Int, keys: borrowing Keys) -> KeyEntry? {
+        guard !isDelete(at: place) else { return nil }
+        let next: Int = Int(links(at: place).next)
+        return next == 0 ? keys.get(key(at: place)) : oldEntry(at: place + next)
+    }
 
-    func totals(before place: Int) -> Totals { place == endIndex ? totals : self[place].totals }
+    func totals(before place: Int, keys: borrowing Keys) -> ChangeTotals {
+        guard place < endIndex else { return totals }
+        let checkpoints: [(place: Int, totals: ChangeTotals)] = runs[run(of: place)].checkpoints
+        var (first, sum): (Int, ChangeTotals) = checkpoints[checkpoints.partitionPoint { $0.place > place } - 1]
+        if first < startIndex { (first, sum) = (startIndex, dropped) }
+        for place in first..<place {
+            let key: [UInt8] = key(at: place)
+            sum.add(
+                KeyChange(
+                    revision: revision(at: place), key: key, before: oldEntry(at: place)?.hashed(with: key),
+                    after: newEntry(at: place, keys: keys)?.hashed(with: key)))
+        }
+        return sum
+    }
 
     /// The places of the changes from a revision on.
     /// - Complexity: O(log n).
-    func places(from revision: Int64) -> Range<Int> {
-        indices.partitionPoint { self[$0].revision >= revision }..<endIndex
+    func places(from first: Int64) -> Range<Int> {
+        (startIndex..<endIndex).partitionPoint { revision(at: $0) >= first }..<endIndex
     }
 
     private func run(of place: Int) -> Int { place / Self.runLength - startIndex / Self.runLength }
 
+    /// Calls `body` with the block of a place, and its offset there.
     @inline(__always)
-    private func block(of place: Int) -> ChangeBlock {
+    private func read<Part>(_ place: Int, _ body: (borrowing ChangeBlock, Int) -> Part) -> Part {
         invariant(place >= startIndex, "change \(place) was dropped")
-        return runs[run(of: place)].blocks[place % Self.runLength / ChangeBlock.capacity]
+        let blocks: [ChangeBlock] = runs[run(of: place)].blocks
+        return body(blocks[place % Self.runLength / ChangeBlock.capacity], place % ChangeBlock.capacity)
+    }
+
+    @inline(__always)
+    private mutating func update(_ place: Int, _ body: (inout ChangeBlock, Int) -> Void) {
+        let run: Int = run(of: place)
+        body(&runs[run].blocks[place % Self.runLength / ChangeBlock.capacity], place % ChangeBlock.capacity)
     }
 
     // MARK: Changing
 
-    mutating func append(_ change: KeyChange) {
+    mutating func append(_ change: borrowing KeyChange) {
         let offset: Int = endIndex % Self.runLength
         let links: Links = links(for: change)
         if offset == 0 { runs.append(Run()) }
         let last: Int = runs.count - 1
-        if offset % ChangeBlock.capacity == 0 { runs[last].blocks.append(ChangeBlock()) }
-        runs[last].blocks[offset / ChangeBlock.capacity].append(change, links: links, totals: totals)
+        if offset % ChangeBlock.capacity == 0 { runs[last].blocks.append(ChangeBlock(firstRevision: change.revision)) }
+        runs[last].blocks[offset / ChangeBlock.capacity].append(change, links: links)
+        if links.previous != 0 { update(endIndex - Int(links.previous)) { $0.links[$1].next = links.previous } }
+        if offset == 0 || bytesSinceCheckpoint >= Self.checkpointBytes {
+            runs[last].checkpoints.append((endIndex, totals))
+            bytesSinceCheckpoint = 0
+        }
         if change.before == nil { runs[last].creations.append(change.key, at: offset) }
         if change.after == nil {
             runs[last].deletions.append(change.key, at: offset)
-            runs[last].oldestDeleted = Swift.min(runs[last].oldestDeleted, change.before?.created ?? .max)
+            runs[last].oldestDeleted = min(runs[last].oldestDeleted, change.before?.created ?? .max)
         }
         if offset == Self.runLength - 1 {
             runs[last].creations.sort()
             runs[last].deletions.sort()
         }
         change.after?.life?.place = Int32(endIndex & Self.placeMask)
+        let counted: Int = totals.bytes
         totals.add(change)
+        bytesSinceCheckpoint += totals.bytes - counted + (change.after?.versioned.value.count ?? 0)
         endIndex += 1
+    }
+
+    /// Packs the next block, unless it has one of the `recent` newest changes. Their replaced values may still be
+    /// in the ``EventHistory``, so a copy would save nothing.
+    mutating func pack(sparing recent: Int) {
+        guard packedEnd + ChangeBlock.capacity <= endIndex - recent else { return }
+        update(packedEnd) { block, _ in block.pack() }
+        packedEnd += ChangeBlock.capacity
     }
 
     /// Drops the changes before a revision.
     /// - Complexity: O(runs) while a copy retains them, else O(dropped changes).
-    mutating func drop(before revision: Int64) {
+    mutating func drop(before revision: Int64, keys: borrowing Keys) {
         let start: Int = places(from: revision).lowerBound
+        dropped = totals(before: start, keys: keys)
         runs.removeFirst(run(of: start))
-        for offset in 0..<start % Self.runLength {
-            runs[0].blocks[offset / ChangeBlock.capacity].clear(at: offset % ChangeBlock.capacity)
-        }
         startIndex = start
-        floor = Swift.max(floor, revision)
+        for first in stride(from: start - start % Self.runLength, to: start, by: ChangeBlock.capacity) {
+            update(first) { block, _ in block.clear(before: min(start - first, ChangeBlock.capacity)) }
+        }
+        packedEnd = max(packedEnd, start - start % ChangeBlock.capacity)
+        floor = max(floor, revision)
     }
 
     // MARK: Versions of a key
@@ -134,9 +174,9 @@ struct ChangeLog: Sendable, RandomAccessCollection {
         }
     }
 
-    private func links(at place: Int) -> Links { self[place].links }
+    private func links(at place: Int) -> Links { read(place) { $0.links[$1] } }
 
-    private func links(for change: KeyChange) -> Links {
+    private func links(for change: borrowing KeyChange) -> Links {
         guard var target = change.before.flatMap(place) else { return Links() }
         var result: Links = Links(previous: UInt32(endIndex - target))
         guard let version = change.after?.version else { return result }

@@ -216,6 +216,8 @@ extension EventHistory {
                 Record(
                     revision: position.revision, value: value, number: position.number, keyEnd: UInt32(keys.count),
                     byteCount: UInt32(byteCount), isExpiry: isExpiry, hash: hash))
+            // Frees the unused capacity.
+            if isFull { keys = [] + keys }
         }
 
         /// The key of the event at `index`.

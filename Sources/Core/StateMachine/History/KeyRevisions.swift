@@ -14,7 +14,7 @@ struct KeyRevisions: Sendable {
     private(set) var log: ChangeLog = ChangeLog()
     /// The place of the first change that is not evicted, and the totals before it.
     private var start: Int = 0
-    private var evicted: ChangeLog.Totals = ChangeLog.Totals()
+    private var evicted: ChangeTotals = ChangeTotals()
     /// The index of the entry whose changes belong to `present`.
     private var openIndex: UInt64?
 
@@ -30,7 +30,7 @@ struct KeyRevisions: Sendable {
     var isCounting: Bool { present > 0 }
     var count: Int { log.endIndex - start }
     var bytes: Int { log.totals.bytes - evicted.bytes }
-    var evictedBytes: Int { start == log.startIndex ? 0 : evicted.bytes - log.totals(before: log.startIndex).bytes }
+    var evictedBytes: Int { evicted.bytes - log.dropped.bytes }
 
     /// The revision of a change that the entry at `index` makes.
     mutating func revision(forEntryAt index: UInt64) -> Int64 {
@@ -41,37 +41,45 @@ struct KeyRevisions: Sendable {
     /// Gives the next change a revision of its own, though the same entry makes it.
     mutating func closeRevision() { openIndex = nil }
 
-    mutating func append(_ change: KeyChange) { log.append(change) }
+    /// - Parameter recent: see ``ChangeLog/pack(sparing:)``.
+    mutating func append(_ change: borrowing KeyChange, sparing recent: Int) {
+        log.append(change)
+        log.pack(sparing: recent)
+    }
 
     /// Evicts whole revisions until the rest is within these limits; never the present one.
     /// - Complexity: O(log n).
-    mutating func trim(toBytes limit: Int, count maximum: Int = .max) {
+    mutating func trim(toBytes limit: Int, count maximum: Int = .max, keys: borrowing ChangeLog.Keys) {
         guard bytes > limit || count > maximum else { return }
         let fitting: Int = (start..<log.endIndex).partitionPoint {
-            log.totals.bytes - log.totals(before: $0).bytes <= limit && log.endIndex - $0 <= maximum
+            log.endIndex - $0 <= maximum
+                && (bytes <= limit || log.totals.bytes - log.totals(before: $0, keys: keys).bytes <= limit)
         }
-        let kept: Int64 = Swift.min(log[fitting - 1].revision + 1, present)
-        if log[start].revision < kept { evict(before: kept) }
-    }
-
-    /// Keeps the changes of the compacted revision itself, since a watch may start there.
-    mutating func evictCompacted() {
-        if compacted > floor { evict(before: compacted) }
+        let kept: Int64 = min(log.revision(at: fitting - 1) + 1, present)
+        if log.revision(at: start) < kept { evict(before: kept, keys: keys) }
     }
 
     /// Evicts the changes up to a revision, which may be the present one.
-    mutating func evict(through revision: Int64) {
-        if count > 0, log[start].revision <= revision { evict(before: Swift.min(revision, present) + 1) }
+    mutating func evict(through revision: Int64, keys: borrowing ChangeLog.Keys) {
+        if count > 0, log.revision(at: start) <= revision { evict(before: min(revision, present) + 1, keys: keys) }
     }
 
-    private mutating func evict(before revision: Int64) {
+    /// Keeps the changes of the compacted revision itself, since a watch may start there.
+    @inline(__always)
+    mutating func evictCompacted(keys: borrowing ChangeLog.Keys) {
+        if compacted > floor { evict(before: compacted, keys: keys) }
+    }
+
+    private mutating func evict(before revision: Int64, keys: borrowing ChangeLog.Keys) {
         floor = revision
         start = log.places(from: revision).lowerBound
-        evicted = log.totals(before: start)
+        evicted = log.totals(before: start, keys: keys)
     }
 
     /// Drops the evicted changes before a revision.
-    mutating func release(before revision: Int64) { log.drop(before: Swift.min(revision, floor)) }
+    mutating func release(before revision: Int64, keys: borrowing ChangeLog.Keys) {
+        log.drop(before: min(revision, floor), keys: keys)
+    }
 
     var hash: StateHash {
         guard isCounting else { return .zero }
@@ -97,11 +105,11 @@ extension KeyRevisions: SnapshotItems {
         guard isCounting else { return true }
         if cursor.place == 0 { for number in [present, floor, compacted] { writer.appendVarint(UInt64(number)) } }
         return cursor.write(self, to: &writer) { place, writer in
-            let change = log[place]
-            writer.appendVarint(UInt64(change.revision))
-            writer.appendLengthPrefixed(change.key)
-            guard let before = log.oldEntry(at: place) else { return writer.append(kind: 0) }
-            writer.append(kind: 1, before.versioned.revision, before.versioned.value, before.life)
+            writer.appendVarint(UInt64(log.revision(at: place)))
+            writer.appendLengthPrefixed(log.key(at: place))
+            guard let before = log.replaced(at: place) else { return writer.append(kind: 0) }
+            writer.append(kind: 1, before.index, before.value, !before.life.isEmpty)
+            writer.append(bytes: before.life)
         }
     }
 
@@ -128,8 +136,8 @@ extension KeyRevisions: SnapshotItems {
                 let (index, value) = (
                     try reader.readUInt64(), try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
                 )
-                before = KeyEntry(Versioned(value: value, revision: index), hash: .entry(key, value, revision: index))
-                if try reader.readFlag() { before?.begin(try KeyLife.read(from: &reader)) }
+                let life: KeyLife? = try reader.readFlag() ? KeyLife.read(from: &reader) : nil
+                before = KeyEntry(past: Versioned(value: value, revision: index), life: life).hashed(with: key)
             }
             changes.append(KeyChange(revision: revision, key: key, before: before, after: nil))
         }
@@ -146,7 +154,10 @@ extension KeyRevisions: SnapshotItems {
                     changes[place].after = keys.get(changes[place].key)
                 }
             }
-            return changes.reduce(into: revisions) { $0.append($1) }
+            // Frees each value when it is packed.
+            changes.reverse()
+            while let change = changes.popLast() { revisions.append(change, sparing: 0) }
+            return revisions
         }
     }
 }

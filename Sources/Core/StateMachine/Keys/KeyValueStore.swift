@@ -55,7 +55,7 @@ struct KeyValueStore: Sendable {
             return entry
         }
         if let revision {
-            history.revisions.append(KeyChange(revision: revision, key: storedKey, before: previous, after: entry))
+            history.append(KeyChange(revision: revision, key: storedKey, before: previous, after: entry))
             replace(previous?.life, by: entry.life, of: key)
         }
         self.hash += entry.hash
@@ -80,7 +80,7 @@ struct KeyValueStore: Sendable {
         if WaitingJobIndex.mayIndex(key) { waitingJobs.remove(key) }
         if history.revisions.isCounting {
             let revision = history.revisions.revision(forEntryAt: position.revision)
-            history.revisions.append(KeyChange(revision: revision, key: key, before: previous, after: nil))
+            history.append(KeyChange(revision: revision, key: key, before: previous, after: nil))
             replace(previous.life, by: nil, of: key)
         }
         history.keys.append(position, key: key, value: nil, hash: .delete(key, at: position), isExpiry: isExpiry)
@@ -154,7 +154,8 @@ extension KeyValueStore {
 
     /// Lives are a part of their own in a snapshot. An item: key (length, bytes), life. They ascend by key.
     func encodeLives(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
-        cursor.write(map, to: &writer) { key, entry, writer in
+        cursor.write(map, to: &writer, size: { 4 * UInt64(bitPattern: $0.modified).varintByteCount }) {
+            key, entry, writer in
             guard let life = entry.life else { return }
             writer.appendLengthPrefixed(key)
             life.encode(into: &writer)
@@ -180,7 +181,7 @@ extension KeyValueStore {
 extension KeyValueStore {
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         writer.bytes.reserveCapacity(min(bytes, SnapshotFormat.frameSize + SnapshotFormat.frameSize / 8))
-        return cursor.write(map, to: &writer) { key, entry, writer in
+        return cursor.write(map, to: &writer, size: { $0.versioned.value.count }) { key, entry, writer in
             writer.appendLengthPrefixed(key)
             writer.appendVarint(entry.versioned.revision)
             writer.appendLengthPrefixed(entry.versioned.value)
