@@ -69,11 +69,10 @@ public final class DirectoryLock: Sendable {
         guard ftruncate(file.descriptor, 0) == 0 else {
             throw DiskFailure(operation: "truncate", path: path, code: errno)
         }
-        var write = GatheredWrite(buffers: [Array("\(processID)\n".utf8)[...]], offset: 0)
-        while !write.isDone {
-            if case .failure(let error) = write.step(to: file.descriptor) {
-                throw DiskFailure(operation: "write", path: path, code: error.code)
-            }
+        do {
+            try FileWriter(file).write(ArraySlice("\(processID)\n".utf8), at: 0)
+        } catch {
+            throw DiskFailure(operation: "write", path: path, code: error.code)
         }
     }
 

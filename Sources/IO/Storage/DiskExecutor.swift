@@ -20,14 +20,17 @@ public final class DiskExecutor: Sendable {
     ///   - directory: the data directory.
     ///   - keepsFilesOpen: between jobs, which saves the log two calls a write. A path that other executors rename or remove must not
     ///     be kept: only the executor of the log is to.
+    ///   - writesDirectly: true to bypass the page cache. A write to a segment must then be an append.
     /// - Throws: the directory cannot be opened.
-    public init(directory: String, keepsFilesOpen: Bool) throws(DiskFailure) {
+    public init(directory: String, keepsFilesOpen: Bool, writesDirectly: Bool = false) throws(DiskFailure) {
         let root = try OpenFile(directory, fullPath: directory, flags: O_RDONLY | O_DIRECTORY)
-        state = Mutex(State(files: FileCache(root: root, directory: directory, capacity: keepsFilesOpen ? 4 : 0)))
+        let files: FileCache = FileCache(
+            root: root, directory: directory, capacity: keepsFilesOpen ? 4 : 0,
+            blockBuffer: writesDirectly ? BlockBuffer() : nil)
+        state = Mutex(State(files: files))
     }
 
     /// Performs all operations, or stops at the first that fails; what came before it is done.
-    /// Adjacent writes that continue each other leave in one call.
     /// - Parameters:
     ///   - stallsAtAnyError: true if only a failed sync is a failure. Removing an absent file then succeeds.
     ///   - isGentle: true to write in small slices. That takes longer, and a sync of the log beside waits for one at most.
@@ -86,17 +89,20 @@ struct FileCache: Sendable {
     let directory: String
     /// The number of files that stay open between jobs.
     let capacity: Int
+    /// `nil` if writes go through the page cache.
+    let blockBuffer: BlockBuffer?
     /// The most recently used last; few, so that a scan is the fastest way.
-    private var files: [(path: String, file: OpenFile)] = []
+    private var files: [(path: String, file: FileWriter)] = []
 
-    init(root: OpenFile, directory: String, capacity: Int) {
+    init(root: OpenFile, directory: String, capacity: Int, blockBuffer: BlockBuffer?) {
+        self.blockBuffer = blockBuffer
         self.root = root
         self.directory = directory
         self.capacity = capacity
     }
 
     /// An existing file, opened unless it is open.
-    mutating func file(at path: String) throws(DiskFailure) -> OpenFile {
+    mutating func writer(at path: String) throws(DiskFailure) -> FileWriter {
         if let last = files.last, last.path == path { return last.file }
         if let place = files.firstIndex(where: { $0.path == path }) {
             let found = files.remove(at: place)
@@ -128,8 +134,8 @@ struct FileCache: Sendable {
     /// The path of a file in failures.
     func fullPath(_ path: String) -> String { path.isEmpty ? directory : "\(directory)/\(path)" }
 
-    private mutating func open(_ path: String, flags: Int32) throws(DiskFailure) -> OpenFile {
-        let file = try OpenFile(path, in: root, fullPath: fullPath(path), flags: flags, mode: 0o600)
+    private mutating func open(_ path: String, flags: Int32) throws(DiskFailure) -> FileWriter {
+        let file = FileWriter(try OpenFile(path, in: root, fullPath: fullPath(path), flags: flags, mode: 0o600))
         files.append((path, file))
         return file
     }

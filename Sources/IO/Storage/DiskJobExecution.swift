@@ -29,10 +29,7 @@ struct DiskJobExecution {
             switch operation {
             case .create(let path): try files.create(path)
             case .write(let path, let offset, let bytes) where isGentle: try writeGently(bytes, to: path, at: offset)
-            case .write(let path, let offset, let bytes):
-                try write(
-                    [bytes[...]] + takeContinuations(of: path, at: offset + UInt64(bytes.count), from: &rest), to: path,
-                    at: offset)
+            case .write(let path, let offset, let bytes): try write(bytes[...], to: path, at: offset)
             case .writeZeros(let path, let offset, let count): try writeZeros(to: path, at: offset, count: count)
             case .sync(let path): try syncTogether(path, withNextOf: &rest)
             case .truncate(let path, let size): try truncate(path, to: size)
@@ -47,40 +44,25 @@ struct DiskJobExecution {
 
     // MARK: - Writing
 
-    /// The writes at the front of `rest` that go on where the last one ends, as many as one call takes.
-    private func takeContinuations(
-        of path: String, at offset: UInt64, from rest: inout ArraySlice<DiskOperation>
-    ) -> [ArraySlice<UInt8>] {
-        var offset = offset
-        var buffers: [ArraySlice<UInt8>] = []
-        while buffers.count < GatheredWrite.maximumBuffers - 1,
-            case .write(path, offset, let bytes)? = rest.first
-        {
-            buffers.append(bytes[...])
-            offset += UInt64(bytes.count)
-            rest.removeFirst()
-        }
-        return buffers
-    }
-
-    private mutating func write(_ buffers: [ArraySlice<UInt8>], to path: String, at offset: UInt64) throws(DiskFailure)
-    {
-        let file = try files.file(at: path)
-        var write = GatheredWrite(buffers: buffers, offset: offset)
-        while !write.isDone {
-            let offset = write.offset
-            switch write.step(to: file.descriptor) {
-            case .success(let count): timings.bytesWritten += UInt64(count)
-            case .failure(let error):
-                throw failure("write at offset \(offset) of", path, code: error.code)
+    private mutating func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: UInt64) throws(DiskFailure) {
+        let writer: FileWriter = try files.writer(at: path)
+        do {
+            if let buffer = files.blockBuffer {
+                let isSegment: Bool = path.utf8.starts(with: SegmentedLog.directory.utf8)
+                try writer.writeDirectly(bytes, at: offset, isPadded: isSegment, through: buffer)
+            } else {
+                try writer.write(bytes, at: offset)
             }
+        } catch {
+            throw failure("write at offset \(error.offset) of", path, code: error.code)
         }
+        timings.bytesWritten += UInt64(bytes.count)
     }
 
     private mutating func writeGently(_ bytes: [UInt8], to path: String, at offset: UInt64) throws(DiskFailure) {
         for start in stride(from: 0, to: bytes.count, by: Self.gentleSliceSize) {
             let (slice, offset) = (bytes[start...].prefix(Self.gentleSliceSize), offset + UInt64(start))
-            try write([slice], to: path, at: offset)
+            try write(slice, to: path, at: offset)
             guard slice.endIndex < bytes.count else { return }
             try writeBack(slice.count, of: path, at: offset)
         }
@@ -91,7 +73,7 @@ struct DiskJobExecution {
         var done: UInt64 = 0
         while done < count {
             let (slice, offset) = (zeros.prefix(Int(clamping: count - done)), offset + done)
-            try write([slice], to: path, at: offset)
+            try write(slice, to: path, at: offset)
             done += UInt64(slice.count)
             // The last slice is synced by whoever needs it.
             if done < count, try !writeBack(slice.count, of: path, at: offset) { try sync(path) }
@@ -102,7 +84,7 @@ struct DiskJobExecution {
     /// - Returns: false if the system lacks the call, as some sandboxes do.
     @discardableResult
     private mutating func writeBack(_ count: Int, of path: String, at offset: UInt64) throws(DiskFailure) -> Bool {
-        let code: Int32 = writeback_range(try files.file(at: path).descriptor, Int64(offset), Int64(count))
+        let code: Int32 = writeback_range(try files.writer(at: path).file.descriptor, Int64(offset), Int64(count))
         // The kernel reports an I/O error only once, so the next fsync would not see it.
         guard [0, ENOSYS, EPERM].contains(code) else {
             hasFailedToSync = true
@@ -112,10 +94,8 @@ struct DiskJobExecution {
     }
 
     private mutating func truncate(_ path: String, to size: UInt64) throws(DiskFailure) {
-        let file = try files.file(at: path)
-        while ftruncate(file.descriptor, off_t(clamping: size)) != 0 {
-            guard errno == EINTR else { throw failure("truncate to \(size) bytes", path, code: errno) }
-        }
+        let code: Int32 = try files.writer(at: path).truncate(to: size)
+        guard code == 0 else { throw failure("truncate to \(size) bytes", path, code: code) }
     }
 
     // MARK: - Syncing
@@ -132,12 +112,12 @@ struct DiskJobExecution {
             rest.removeFirst()
         }
         // A count of 0 is the whole file.
-        for path in paths { writeback_start(try files.file(at: path).descriptor, 0, 0) }
+        for path in paths { writeback_start(try files.writer(at: path).file.descriptor, 0, 0) }
         for path in paths { try sync(path) }
     }
 
     private mutating func sync(_ path: String) throws(DiskFailure) {
-        let file = try files.file(at: path)
+        let file = try files.writer(at: path).file
         let start = Self.now()
         guard fdatasync(file.descriptor) == 0 else {
             let code = errno
@@ -192,64 +172,5 @@ struct DiskJobExecution {
 
     private func failure(_ operation: String, _ path: String, code: Int32) -> DiskFailure {
         DiskFailure(operation: operation, path: files.fullPath(path), code: code)
-    }
-}
-
-/// Several buffers on their way to one place in a file. The kernel may take them in parts.
-struct GatheredWrite {
-    /// An error that the system returned instead of taking bytes.
-    struct Failure: Error {
-        let code: Int32
-    }
-
-    /// Buffers are pinned by recursion, so they are few.
-    static let maximumBuffers = 16
-
-    /// - Invariant: none is empty.
-    private var buffers: ArraySlice<ArraySlice<UInt8>>
-    /// The place of the next byte in the file.
-    private(set) var offset: UInt64
-
-    init(buffers: [ArraySlice<UInt8>], offset: UInt64) {
-        invariant(buffers.count <= Self.maximumBuffers, "\(buffers.count) buffers in one write")
-        self.buffers = buffers.filter { !$0.isEmpty }[...]
-        self.offset = offset
-    }
-
-    var isDone: Bool { buffers.isEmpty }
-
-    /// One call of `pwritev`.
-    /// - Returns: how many bytes the kernel took; 0 when a signal came first.
-    mutating func step(to descriptor: Int32) -> Result<Int, Failure> {
-        let position = off_t(clamping: offset)
-        let (count, code) = Self.withVectors(buffers) { vectors in
-            let count = pwritev(descriptor, vectors, Int32(vectors.count), position)
-            return (count, count < 0 ? errno : 0)
-        }
-        if code == EINTR { return .success(0) }
-        // Taking nothing without a reason would go on forever.
-        guard count > 0 else { return .failure(Failure(code: code == 0 ? EIO : code)) }
-        consume(count)
-        return .success(count)
-    }
-
-    private mutating func consume(_ count: Int) {
-        offset += UInt64(count)
-        var count = count
-        while count > 0, let first = buffers.popFirst() {
-            if first.count > count { buffers.insert(first.dropFirst(count), at: buffers.startIndex) }
-            count -= min(count, first.count)
-        }
-    }
-
-    private static func withVectors<Answer>(
-        _ buffers: ArraySlice<ArraySlice<UInt8>>, after vectors: [iovec] = [], _ body: ([iovec]) -> Answer
-    ) -> Answer {
-        guard let first = buffers.first else { return body(vectors) }
-        return first.withUnsafeBytes { bytes in
-            let base = UnsafeMutableRawPointer(mutating: bytes.baseAddress)
-            let vector = iovec(iov_base: base, iov_len: bytes.count)
-            return withVectors(buffers.dropFirst(), after: vectors + [vector], body)
-        }
     }
 }

@@ -53,7 +53,9 @@ final class DiskRunner {
         executors = try DiskFailure.atStart { () throws(DiskFailure) in
             var executors: [DiskWorker.JobClass: DiskExecutor] = [:]
             for jobClass in [DiskWorker.JobClass.log, .preparation, .side, .bulk, .contents] {
-                executors[jobClass] = try DiskExecutor(directory: directory.path, keepsFilesOpen: jobClass == .log)
+                executors[jobClass] = try DiskExecutor(
+                    directory: directory.path, keepsFilesOpen: jobClass == .log,
+                    writesDirectly: [.log, .preparation, .bulk].contains(jobClass))
             }
             return executors
         }

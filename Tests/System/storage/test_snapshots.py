@@ -1,5 +1,6 @@
 """Compacted logs, and what becomes of a cluster that lost its majority."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -38,6 +39,30 @@ def test_a_compacted_log_is_started_from_its_snapshot(started_cluster):
     for node in cluster.nodes:
         assert node.status(timeout=60)["snapshot_index"] > 0
         expect_filled(node)
+
+
+def is_cached(path):
+    """True if the page cache has the file at each of its first four MiB. A read that must not wait tells that."""
+    with path.open("rb", buffering=0) as file:
+        try:
+            return all(os.preadv(file.fileno(), [bytearray(1)], n << 20, os.RWF_NOWAIT) for n in (3, 2, 1, 0))
+        except BlockingIOError:
+            return False
+
+
+def test_the_log_and_snapshots_stay_out_of_the_page_cache(new_cluster, tmp_path):
+    if output_of("stat", "--file-system", "--format=%T", tmp_path).strip() not in ("ext2/ext3", "xfs"):
+        pytest.skip("this file system may have no direct writes")
+    cluster = new_cluster("--segment-size=16MiB", "--snapshot-entries=20", count=1)
+    cluster.start()
+    (node,) = cluster.nodes
+    for number in range(20):
+        assert api(node).put(f"key{number}", bytes(700_000)).status == 201
+    wait_status(node, "to write a snapshot", lambda status: status["snapshot_index"] > 0)
+    node.kill()
+    large = [path for path in tmp_path.rglob("*") if path.is_file() and path.stat().st_size > 4 << 20]
+    assert {path.parent.name for path in large} == {"raft_log", "data"}
+    assert not [path for path in large if is_cached(path)]
 
 
 @pytest.mark.smoke

@@ -1,3 +1,4 @@
+import Bytes
 import DataFiles
 import Foundation
 import Raft
@@ -37,18 +38,35 @@ import Testing
         #expect(try folder.contents("a") == [0] + bytes)
     }
 
-    /// More than one call takes, an empty one and a gap among them.
-    @Test func adjacentWritesAreGathered() throws {
-        var operations: [DiskOperation] = [.create(path: "a")]
-        var expected: [UInt8] = []
-        for number in 0..<40 {
-            let bytes = [UInt8](repeating: UInt8(number), count: number == 7 ? 0 : 1000 + number)
-            if number == 20 { expected += [0, 0, 0] }
-            operations.append(.write(path: "a", offset: UInt64(expected.count), bytes: bytes))
-            expected += bytes
+    /// Appends of any size and alignment, to a file that grows or was filled with zeros, by executors that change.
+    @Test(arguments: 1...8 as ClosedRange<UInt64>, ["raft_log/a", "a"]) func directWritesStoreTheSameBytes(
+        seed: UInt64, path: String
+    ) throws {
+        var random = SeededRandom(seed: seed)
+        try FileManager.default.createDirectory(atPath: folder.at("raft_log"), withIntermediateDirectories: true)
+        let newExecutor = { try DiskExecutor(directory: folder.path, keepsFilesOpen: true, writesDirectly: true) }
+        var (executor, end) = (try newExecutor(), 0)
+        var expected = [UInt8](repeating: 0, count: [0, 20_001, 3 << 20][Int(seed % 3)])
+        try executor.perform([.create(path: path), .writeZeros(path: path, offset: 0, count: UInt64(expected.count))])
+            .get()
+        // Only in a segment is nothing behind a write.
+        if path == "a", !expected.isEmpty {
+            expected[5000] = 255
+            try executor.perform([.write(path: path, offset: 5000, bytes: [255])]).get()
         }
-        try perform(operations)
-        #expect(try folder.contents("a") == expected)
+        executor = try newExecutor()
+        let large = Int.random(in: 10..<40, using: &random)
+        for step in 0..<40 {
+            let gap = FileWriter.blockSize - end % FileWriter.blockSize
+            let small = random.choose([0, 8, 300, 300, 5000, gap - 1, gap, gap + FileWriter.blockSize])
+            let bytes = [UInt8](repeating: UInt8(step + 1), count: step == large ? BlockBuffer.capacity + small : small)
+            if random.next() % 8 == 0 { executor = try newExecutor() }
+            try executor.perform([.write(path: path, offset: UInt64(end), bytes: bytes)]).get()
+            expected.replaceSubrange(end..<min(end + bytes.count, expected.count), with: bytes)
+            end += bytes.count
+            let stored = try Data(contentsOf: URL(fileURLWithPath: folder.at(path)))
+            try #require(expected.withUnsafeBytes { Data($0) } == stored, "seed \(seed), step \(step)")
+        }
     }
 
     /// The later of two writes to one place counts, and writes to two files do not mix.
@@ -146,7 +164,6 @@ import Testing
         let first = [
             DiskOperation.write(path: "null", offset: 0, bytes: [1]), .write(path: "null", offset: 9, bytes: [2]),
         ]
-        // The two continue each other: what the system took of the first is not counted.
         let full = [
             DiskOperation.write(path: "full", offset: 0, bytes: [1]), .write(path: "full", offset: 1, bytes: [2]),
         ]
