@@ -1,5 +1,4 @@
 import Bytes
-import CLinux
 import Synchronization
 
 /// Threads for computations that would take too long on the event loop: docs/internals/event-loop.md#bounded-turns.
@@ -17,6 +16,8 @@ public final class Workers {
         fileprivate var depth: Int { self == .short ? 8 : 1 }
     }
 
+    /// Returns the free pages of the program's allocator to the system.
+    public var trimAllocator: @Sendable () -> Void = {}
     private let loop: EventLoop
     private let threads: DiskWorker
     /// For each lane, closures that submit a job.
@@ -61,7 +62,7 @@ public final class Workers {
 
     /// Returns the allocator's free pages to the system. The loop's allocations wait meanwhile, so this is for rare use.
     public func returnFreeMemory() {
-        run(.long, { allocator_trim() }, then: {})
+        run(.long, trimAllocator, then: {})
     }
 
     private func submit(_ lane: Lane) {

@@ -16,15 +16,16 @@ import Storage
 /// The daemon's main program.
 public enum Daemon {
     /// Runs until the node has stopped, then exits.
-    public static func main() -> Never {
-        EventLoop.avoidAllocatorPauses()
+    /// - Parameter trim: returns the allocator's free pages to the system. Only the program links the allocator, so that
+    ///   tests can run with a sanitizer's.
+    public static func main(trimmingAllocatorWith trim: @escaping @Sendable () -> Void) -> Never {
         DaemonSignals.prepare()
         StandardStreams.detachError()
         do throws(StartFailure) {
             switch Options.launch() {
             case .print(let text): Console.say(text)
             case .refuse(let failure): throw failure
-            case .run(let options): try serve(options)
+            case .run(let options): try serve(options, trim)
             case .check(let options):
                 try ConfigurationCheck.report(on: options, now: Int64(WallClock.milliseconds / 1000)).forEach(
                     Console.say)
@@ -40,7 +41,7 @@ public enum Daemon {
     }
 
     /// Runs a node until it has stopped.
-    private static func serve(_ options: Options) throws(StartFailure) {
+    private static func serve(_ options: Options, _ trim: @escaping @Sendable () -> Void) throws(StartFailure) {
         StandardStreams.openMissing()
         let log = NodeLog(level: options.logLevel, format: options.logFormat)
         let logger = log.logger
@@ -50,6 +51,7 @@ public enum Daemon {
         for warning in options.warnings + directory.warnings { logger.warning("\(warning)") }
 
         let loop = try Result { () throws(ReactorError) in try EventLoop() }.mapError { StartFailure("\($0)") }.get()
+        loop.workers.trimAllocator = trim
         let certificates =
             options.security.usesTLS
             ? try NodeCertificates(for: options, now: Int64(WallClock.milliseconds / 1000)) : nil
@@ -68,7 +70,7 @@ public enum Daemon {
         let replica = Replica(
             try recovery.run(logger, notifier), settings: settings, boot: random.next(), seed: random.next(),
             now: Instant(nanoseconds: loop.nowNanoseconds))
-        // Replay has freed the parts of the snapshot that it replaced, in an arena that the loop does not allocate from.
+        // Replay has freed the parts of the snapshot that it replaced.
         loop.workers.returnFreeMemory()
         let resolver = NameResolver(on: loop)
         let driver = ReplicaDriver(

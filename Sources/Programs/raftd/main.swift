@@ -1,3 +1,4 @@
+import CTCMalloc
 import Node
 
-Daemon.main()
+Daemon.main(trimmingAllocatorWith: MallocExtension_ReleaseFreeMemory)

@@ -25,13 +25,6 @@ int process_adopt_orphans(void);
 /// Sets the name that ps(1) and killall(1) use.
 void process_set_name(const char *name);
 
-/// Returns the allocator's free memory to the system: malloc_trim(3).
-void allocator_trim(void);
-
-/// Turns off glibc's "fast bins". It merges them all in one later call, which takes tens of milliseconds after a mass
-/// disconnect or delete.
-void allocator_disable_fast_bins(void);
-
 // MARK: TCP sockets
 
 /// Accepts a connection that neither blocks nor outlives an exec.
@@ -54,6 +47,9 @@ int socket_unsent_bytes(int descriptor);
 int64_t socket_delivery_rate(int descriptor);
 
 // MARK: Files
+
+/// Sets or clears O_DIRECT on a file that has no other status flag. Returns false if its file system lacks that.
+bool file_set_direct(int descriptor, bool direct);
 
 /// Writes that range of a file to the device, and waits for it: sync_file_range(2). Nothing becomes durable by it.
 /// Returns 0, or the errno.
