@@ -29,9 +29,9 @@ def test_only_snapshots_that_began_during_the_run_count():
 
 
 @pytest.mark.parametrize("name", ["raftd", "tmpfs", "etcd", "nats"])
-def test_every_node_of_every_system_needs_two_snapshots(name):
-    assert lacks_snapshots(name, [3, 2, 1])
-    assert not lacks_snapshots(name, [2, 2, 2])
+def test_every_node_of_every_system_needs_a_snapshot(name):
+    assert lacks_snapshots(name, [2, 1, 0])
+    assert not lacks_snapshots(name, [1, 1, 1])
 
 
 @pytest.mark.parametrize("puts, segment_mib", [(1000, 64), (260_000, 76), (10**9, 1024)])
@@ -43,7 +43,7 @@ def test_four_segments_hold_the_log_of_a_run_without_snapshots(puts, segment_mib
 def test_a_run_waits_for_its_snapshots_and_later_runs_last_as_long(small_trial):
     runs = small_trial(max_seconds=120)
     first = runs.run("raftd")
-    assert min(first.snapshots) >= 2
+    assert min(first.snapshots) >= 1
     assert first.succeeded < 100 * 120
     later = runs.run(NO_SNAPSHOTS)
     assert later.snapshots == [0, 0, 0]
@@ -54,5 +54,5 @@ def test_a_run_waits_for_its_snapshots_and_later_runs_last_as_long(small_trial):
 @pytest.mark.debian("gcc")
 def test_a_run_that_reaches_the_maximum_without_its_snapshots_fails(small_trial):
     runs = small_trial(max_seconds=2)
-    assert "a node completed fewer than 2 snapshots; raise --max-seconds" in problems("raftd", runs.run("raftd"))
+    assert "a node completed no snapshot; raise --max-seconds" in problems("raftd", runs.run("raftd"))
     assert runs.raftd_seconds is None

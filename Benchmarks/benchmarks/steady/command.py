@@ -2,9 +2,9 @@
 
 The latency of 1 KiB puts at a fixed rate, on three nodes of raftd, of etcd and of NATS JetStream. Then raftd runs once
 without snapshots, and once with its data in /dev/shm. Latency counts from each request's scheduled time. A run
-continues until every node has begun and completed two snapshots, and lasts at least as long as the first run of raftd.
+continues until every node has begun and completed a snapshot, and lasts at least as long as the first run of raftd.
 docs/reference/benchmarks.md has the method. The data is stored in TMPDIR, which must be on a disk. Exit status 1 if a
-request failed, a leader changed, a node lacked its two snapshots after --max-seconds, or no-snapshots took one.
+request failed, a leader changed, a node lacked its snapshot after --max-seconds, or no-snapshots took one.
 """
 
 import argparse

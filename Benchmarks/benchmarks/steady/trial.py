@@ -18,7 +18,6 @@ from .snapshots import SnapshotCounter, flags_without_snapshots, last_applied
 
 NO_SNAPSHOTS = "no-snapshots"
 TMPFS = "tmpfs"
-MIN_SNAPSHOTS = 2
 CONNECTIONS = 8
 CLIENTS_PER_CONNECTION = 64
 WARM_UP_RATE = 100
@@ -52,7 +51,7 @@ def steal_seconds() -> float:
 
 
 def lacks_snapshots(name: str, counts: list[int]) -> bool:
-    return name != NO_SNAPSHOTS and min(counts) < MIN_SNAPSHOTS
+    return name != NO_SNAPSHOTS and 0 in counts
 
 
 def problems(name: str, run: Run) -> list[str]:
@@ -63,7 +62,7 @@ def problems(name: str, run: Run) -> list[str]:
     if run.leader_changed:
         found.append("the leader changed; repeat the run on a quiet machine")
     if lacks_snapshots(name, run.snapshots):
-        found.append(f"a node completed fewer than {MIN_SNAPSHOTS} snapshots; raise --max-seconds")
+        found.append("a node completed no snapshot; raise --max-seconds")
     if name == NO_SNAPSHOTS and any(run.snapshots):
         found.append("the size of the log caused a snapshot; lower --seconds")
     return found

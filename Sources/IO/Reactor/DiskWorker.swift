@@ -15,13 +15,15 @@ public final class DiskWorker {
         case side
         /// Snapshots and other large files.
         case bulk
+        /// The same while nothing waits for them.
+        case compaction
         /// Writing, reading and hashing the chunks of heaps.
         case contents, contentReads, digests
         /// Reading archived entries, for which clients wait.
         case blockReads
 
-        /// Chunks give way to the loop and the log where cores are short.
-        fileprivate var niceness: Int32 { [.contents, .contentReads, .digests].contains(self) ? 10 : 0 }
+        /// These give way to the loop and the log where cores are short.
+        fileprivate var niceness: Int32 { [.compaction, .contents, .contentReads, .digests].contains(self) ? 10 : 0 }
     }
 
     private let loop: EventLoop

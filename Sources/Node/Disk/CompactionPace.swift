@@ -1,9 +1,9 @@
 /// Decides when a routine snapshot, or the removal of old files, gets its next slice:
 /// docs/internals/storage.md#pacing. Sizes are in bytes, and times in milliseconds.
 struct CompactionPace {
-    /// The bytes that are due for each byte of log. The log therefore grows by at most a quarter of a snapshot's size
+    /// The bytes that are due for each byte of log. The log therefore grows by at most half of a snapshot's size
     /// while that is written, if the disk is fast enough.
-    static let logFactor: Int = 4
+    static let logFactor: Int = 2
     /// The least bytes that are due in a millisecond, so that a snapshot also ends soon under a light load.
     static let minimumRate: Int = 8 << 10
     /// The bytes that are due at once, so that a small snapshot never waits.
@@ -25,6 +25,9 @@ struct CompactionPace {
     }
 
     mutating func note(_ byteCount: Int) { done += byteCount }
+
+    /// True if the log grows faster than the job, which must then no longer give way to other threads.
+    func isOutrun(logBytes: UInt64) -> Bool { done + Self.initialDebt < Int(logBytes - start.logBytes) }
 
     /// A member that is behind continues outside its turn too.
     func mayContinue(isOwnTurn: Bool, logBytes: UInt64, now: UInt64) -> Bool {

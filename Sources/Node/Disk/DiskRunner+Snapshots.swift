@@ -58,7 +58,7 @@ extension DiskRunner {
         }
     }
 
-    /// Runs the slices of a job on the bulk worker. It runs at full speed while it is urgent, or the log is idle.
+    /// Runs the slices of a job on a worker. It runs at full speed while it is urgent, or the log is idle.
     private func runPaced<Outcome>(
         _ slice: @escaping @Sendable () -> Slice<Outcome>, completion: @escaping (Outcome) -> Void
     ) {
@@ -73,8 +73,9 @@ extension DiskRunner {
                 timer?.start(afterMilliseconds: Self.pollMilliseconds)
                 return
             }
+            let mayYield: Bool = !isCompactionUrgent() && !pace.isOutrun(logBytes: logBytes)
             throttle.schedule { [worker] in
-                worker.submit(.bulk, slice) { result in
+                worker.submit(mayYield ? .compaction : .bulk, slice) { result in
                     switch result {
                     case .more(let cost):
                         pace.note(cost)

@@ -38,10 +38,10 @@ extension Replica {
         }
     }
 
-    /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot is larger than that, so that snapshots
-    /// at most double what is written. Large entries make one due by their size, before they are many, and so does a lack of space if
-    /// segments could be removed. A snapshot that has failed is due as soon as there is something to write, so that its error does not
-    /// stay.
+    /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot is twice as large as that, so that
+    /// snapshots add about half to what is written. Large entries make one due by their size, before they are many, and so does a lack of
+    /// space if segments could be removed. A snapshot that has failed is due as soon as there is something to write, so that its error
+    /// does not stay.
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0, !snapshots.isDamaged else { return snapshots.isDamaged }
@@ -56,7 +56,7 @@ extension Replica {
         // Most often the whole log is too small.
         guard isMuch || log.bytesOnDisk > limit else { return false }
         let behind = log.bytes(after: snapshots.newestIndex)
-        return (isMuch || behind > limit) && behind > snapshots.newest?.size ?? 0
+        return (isMuch || behind > limit) && behind > 2 * (snapshots.newest?.size ?? 0)
     }
 
     func snapshotWritten(_ result: SnapshotWriter.Result, now: Instant) {

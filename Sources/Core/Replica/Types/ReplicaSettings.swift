@@ -49,7 +49,7 @@ public struct ReplicaSettings: Sendable {
     public var renewalIntervalMilliseconds: UInt64 = 50
 
     /// The number of entries after which a snapshot is due, once the log since the last one is larger than that.
-    public var snapshotEntries: UInt64 = 100_000
+    public var snapshotEntries: UInt64 = 200_000
     /// The size of the log since the last snapshot after which one is due in any case; `nil`: four segments.
     public var snapshotLogBytes: UInt64?
     /// The size of one chunk of a snapshot.

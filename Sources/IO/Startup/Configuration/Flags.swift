@@ -285,7 +285,7 @@ struct StorageFlags: ParsableArguments {
         value: "size")
     var maxSessionSize: String?
 
-    @Option(help: "Take a snapshot and compact the log after this many entries. (default: 100000)", value: "n")
+    @Option(help: "Take a snapshot and compact the log after this many entries. (default: 200000)", value: "n")
     var snapshotEntries: String?
 
     @Option(

@@ -16,7 +16,7 @@ extension Options {
         static let maxAppendSize: UInt64 = UInt64(SessionWrite.defaultMaximumBytes)
         static let maxHeapSize: UInt64 = 1 << 30
         static let segmentSize: UInt64 = 64 << 20
-        static let snapshotEntries: UInt64 = 100_000
+        static let snapshotEntries: UInt64 = 200_000
     }
 
     /// The bytes that a write needs in the log besides its value: key, preconditions, idempotency key, record and segment header.

@@ -37,15 +37,21 @@ struct CompactionPaceTests {
         #expect(overlapping == 0 && milliseconds > 10_000)
     }
 
-    @Test("A snapshot ends at the disk's speed, or before the log has grown by a quarter of it", arguments: 1...20)
+    @Test("A snapshot ends at the disk's speed, or before the log has grown by half of it", arguments: 1...20)
     func bound(seed: Int) {
         var random = SeededRandom(seed: UInt64(seed))
         let mebibytes = Int.random(in: 1...300, using: &random)
         let logRate = 1 << Int.random(in: 0...18, using: &random)
         let taken = run(members: .random(in: 1...7, using: &random), mebibytes: mebibytes, logRate: logRate)
             .milliseconds
-        #expect(taken == 5 * mebibytes || taken * logRate <= (mebibytes << 20) / 4)
+        #expect(taken == 5 * mebibytes || taken * logRate <= (mebibytes << 20) / 2)
         #expect(taken <= (mebibytes << 20) / CompactionPace.minimumRate)
+    }
+
+    @Test func aSnapshotStopsGivingWayOnceTheLogOutrunsIt() {
+        var pace = CompactionPace(logBytes: 100 << 20, now: 0)
+        pace.note(10 << 20)
+        #expect(!pace.isOutrun(logBytes: 110 << 20) && pace.isOutrun(logBytes: 113 << 20))
     }
 
     @Test func aSmallSnapshotNeverWaits() {

@@ -34,11 +34,26 @@ import Tiers
             let replica = try #require(node.replica)
             let newest = try #require(replica.snapshots.newest)
             #expect(replica.log.firstIndex > 1 && newest.position.index + 1 >= replica.log.firstIndex)
-            // One log as large as the snapshot behind which it lies, one more while that is made, and whole segments.
-            let bound = 2 * newest.size + 4 * SnapshotTests.eager.replica.log.segmentSize
+            // A log of twice the snapshot's size, one such size more while the next is made, and whole segments.
+            let bound = 3 * newest.size + 4 * SnapshotTests.eager.replica.log.segmentSize
             #expect(replica.log.bytesOnDisk <= bound, "\(replica.log.bytesOnDisk) of \(bound)")
             #expect(try node.disk.names(in: "data").count == 1)
         }
+    }
+
+    @Test(.slow) func aSnapshotWaitsForALogOfTwiceTheSizeOfTheLast() throws {
+        let simulation = try Simulation.formed(SnapshotTests.eager)
+        let leader = try simulation.roles().leader
+        let replica = try simulation.replica(leader)
+        var found: [(index: LogIndex, size: UInt64)] = []
+        for number in 0..<900 {
+            try simulation.put("key-\(number)", SnapshotTests.value, at: leader)
+            guard let newest = replica.snapshots.newest, newest.position.index != found.last?.index else { continue }
+            found.append((newest.position.index, newest.size))
+        }
+        try #require(found.count >= 3)
+        // An entry takes less than 400 bytes of the log, with its batch.
+        for (last, next) in zip(found, found.dropFirst()) { #expect((next.index - last.index) * 400 > 2 * last.size) }
     }
 
     @Test(.slow) func aRestartFromASnapshotGivesTheSameState() throws {

@@ -269,7 +269,7 @@ import Tiers
         #expect(own.snapshotEntries == 7)
         #expect(own.maxStateSize == 3 << 20)
         let fallback = try options("--http-port 1").replicaSettings
-        #expect(fallback.snapshotEntries == 100_000)
+        #expect(fallback.snapshotEntries == 200_000)
         #expect(fallback.maxStateSize == MemoryLimit.available / 4)
         #expect(MemoryLimit.available > 64 << 20)
     }
