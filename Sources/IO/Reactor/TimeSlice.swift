@@ -1,6 +1,6 @@
 /// The share of a turn that one kind of work may take: docs/internals/event-loop.md#bounded-turns.
 public struct TimeSlice {
-    private static let nanoseconds: UInt64 = 5_000_000
+    private static let nanoseconds: UInt64 = 2_000_000
 
     private var turn: UInt64 = .max
     private var end: UInt64 = 0

@@ -286,8 +286,8 @@ final class ReplicaDriver: ReplicaAccess {
         assert(!hasMoved || replica.brokenInvariant() == nil, "broken invariant: \(replica.brokenInvariant() ?? "")")
         recorder?.update(from: replica, log: log)
         if hasMoved { loop.begin("sending responses and messages") }
-        // Moves each effect out, since an iterator would copy it.
-        effects.reverse()
+        // Moves each effect out, since an iterator would copy it, and so would the array's own `reverse`.
+        effects.withUnsafeMutableBufferPointer { $0.reverse() }
         while !effects.isEmpty { perform(effects.removeLast()) }
         // An answer has led to the next request.
         if replica.needsFlush { loop.defer {} }

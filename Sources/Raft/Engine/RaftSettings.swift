@@ -18,7 +18,7 @@ public struct RaftSettings: Sendable, Equatable {
     /// The size of the committed entries kept in memory for followers that lag a little; older ones are read from disk.
     public var windowBytes = 32 << 20
     /// The same for entries that no reachable follower lacks. They spare a new leader reads from disk.
-    public var replicatedWindowBytes: Int = 4 << 20
+    public var replicatedWindowBytes: Int = 1 << 20
     /// The time that a read waits for the fastest majority, before all members are asked.
     public var readPatienceMilliseconds: UInt64 = 1
 

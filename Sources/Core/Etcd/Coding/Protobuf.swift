@@ -47,8 +47,11 @@ public struct ProtobufWriter: FieldVisitor {
         value.write(to: &self)
         var length = cutter.byteCount + output.count - start
         guard piece == cutter.pieces.count else { return setLength(length, at: place, inPiece: piece) }
+        if length >= 0x80 {
+            output.bytes.insert(contentsOf: repeatElement(0, count: UInt64(length).varintByteCount - 1), at: place)
+        }
         while length >= 0x80 {
-            output.bytes.insert(UInt8(truncatingIfNeeded: length) | 0x80, at: place)
+            output.bytes[place] = UInt8(truncatingIfNeeded: length) | 0x80
             (place, length) = (place + 1, length >> 7)
         }
         output.bytes[place] = UInt8(length)

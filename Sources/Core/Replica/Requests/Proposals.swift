@@ -29,14 +29,6 @@ struct Proposals {
         appended[appended.count - 1].append(new)
     }
 
-    /// The source of the entry at a position, if it is the next one that this node appended in its newest term.
-    func source(at position: LogPosition) -> Source? {
-        guard let next = appended.last?.first, next.index == position.index, next.term == position.term else {
-            return nil
-        }
-        return next.source
-    }
-
     /// Removes a command that was appended at `index` or before, of the newest term first.
     /// - Complexity: O(1) amortised, for few terms
     mutating func take(at index: LogIndex) -> Appended? {

@@ -15,6 +15,10 @@ struct ApplyQueue {
         indirect case done(ApplyJob.Result, since: Instant)
     }
 
+    /// This many entries wait for a second flush, so that the disk and the peers work while they are applied. For
+    /// fewer, that flush would cost more than it gains.
+    static let deferredCount: Int = 8
+
     private var entries: Deque<LogEntry> = Deque()
     private(set) var byteCount: Int = 0
     /// The index of the last queued entry that changes the access tokens.
@@ -61,6 +65,11 @@ extension Replica {
     /// Applies committed entries as far as the turn allows, and answers the requests that wait for them.
     func apply(_ committed: [LogEntry], now: Instant) {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
+        if unapplied.isEmpty, committed.count >= ApplyQueue.deferredCount, !effects.isEmpty || !disk.entries.isEmpty {
+            for entry in committed { unapplied.append(entry) }
+            needsFlush = true
+            return
+        }
         if case .done(let result, let start) = unapplied.worker {
             unapplied.worker = .idle
             unapplied.graceEnd = now.advanced(
@@ -120,13 +129,8 @@ extension Replica {
     private func apply(_ entry: LogEntry, now: Instant) -> Bool {
         budget?.begin("applying a log entry")
         let outcome: Outcome?
-        let limit = settings.maxInlineChanges
         do throws(LongEntry) {
-            if let operation = ownOperation(in: entry) {
-                outcome = try stateMachine.apply(entry, decoded: Command(operation), changingAtMost: limit)
-            } else {
-                outcome = try stateMachine.apply(entry, changingAtMost: limit)
-            }
+            outcome = try stateMachine.apply(entry, changingAtMost: settings.maxInlineChanges)
         } catch {
             unapplied.worker = .applying(since: now)
             effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))

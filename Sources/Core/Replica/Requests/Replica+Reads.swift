@@ -70,6 +70,11 @@ struct PendingReads {
         mayRenew = true
     }
 
+    /// As ``PendingWrites/dropNeedlessDeadlines()``.
+    mutating func dropNeedlessDeadlines() {
+        while let oldest = deadlines.first, !waiting.contains(oldest.id) { deadlines.removeFirst() }
+    }
+
     /// Removes answered reads that nobody else removes: without a leader those in the queue, and while the log stands still those that
     /// wait for an index.
     mutating func forgetAnswered() {

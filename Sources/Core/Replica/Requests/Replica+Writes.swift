@@ -1,6 +1,5 @@
 import Bytes
 import Chunks
-import Etcd
 import Links
 import Members
 import PeerProtocol
@@ -89,6 +88,11 @@ struct PendingWrites {
 
     /// True while the write has no outcome yet.
     func isWaiting(_ number: Number?) -> Bool { number.map { waiting[$0] != nil } ?? false }
+
+    /// Drops the oldest deadlines while their writes are answered, which would otherwise stay for a whole timeout.
+    mutating func dropNeedlessDeadlines() {
+        while let oldest = deadlines.first, !waiting.contains(oldest.number) { deadlines.removeFirst() }
+    }
 
     /// Removes answered writes from the head of the queue: without a leader nobody else does.
     mutating func forgetAnswered() {
@@ -300,17 +304,6 @@ extension Replica {
         return Command(
             write.operation, requestID: forwards.requestID(sequence), completedBelow: forwards.sequences.completedBelow,
             idempotencyKey: write.key)
-    }
-
-    /// The operation of an entry, if this node encoded it and so need not decode it.
-    ///
-    /// Only for etcd's operations: they were decoded from protobuf and validated, so encoding does not alter them, and
-    /// their arrays have no spare capacity that the state would keep.
-    func ownOperation(in entry: LogEntry) -> Operation? {
-        guard case .local(let number) = proposals.source(at: entry.position), let write = writes.waiting[number],
-            write.sequence == nil, write.key == nil, case .etcd(.operation(_)) = write.operation
-        else { return nil }
-        return write.operation
     }
 
     // MARK: Outcomes

@@ -27,6 +27,16 @@ import Tiers
         #expect(replica.writes.gated.isEmpty && replica.writes.queue.isEmpty && replica.reads.queue.isEmpty)
     }
 
+    @Test func anAnsweredRequestLeavesNoDeadline() throws {
+        let simulation = try Simulation.formed()
+        let leader = try simulation.roles().leader
+        let asked = [simulation.submit(.put("key", "value"), to: leader), simulation.submit(.get("key"), to: leader)]
+        try simulation.wait(withinMilliseconds: 500) { asked.allSatisfy { simulation.answers[$0] != nil } }
+        simulation.run(forMilliseconds: 200)
+        let replica = try simulation.replica(leader)
+        #expect(replica.writes.deadlines.isEmpty && replica.reads.deadlines.isEmpty)
+    }
+
     /// The index that was confirmed never comes.
     @Test(.slow) func confirmedReadsThatHaveExpiredAreForgotten() throws {
         let simulation = try Simulation.formed()

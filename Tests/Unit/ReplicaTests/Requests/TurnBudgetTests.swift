@@ -1,10 +1,12 @@
+import PeerProtocol
 import Raft
-import Replica
 import ReplicaTypes
 import Simulation
 import StateMachine
 import Testing
 import Tiers
+
+@testable import Replica
 
 /// Replicas whose turns end before their work does.
 @Suite struct TurnBudgetTests {
@@ -14,6 +16,25 @@ import Tiers
         func allows(_ task: ReplicaTask) -> Bool { mayApply || task != .applying }
         func begin(_: String) {}
         func rename(_: String) {}
+    }
+
+    @Test(arguments: [ApplyQueue.deferredCount - 1, ApplyQueue.deferredCount])
+    func theDiskStartsBeforeManyEntriesAreApplied(count: Int) throws {
+        let simulation = try Simulation.formed()
+        simulation.run(forMilliseconds: 2000)
+        let (leader, followers) = try simulation.roles()
+        let follower = try simulation.replica(followers[0])
+        let (last, now) = (follower.raft.log.lastPosition, simulation.now)
+        let end = last.index + LogIndex(count)
+        let entries = (last.index + 1...end).map { LogEntry(term: last.term, index: $0, kind: .noop, payload: []) }
+        let request = PeerRequest(
+            header: try simulation.replica(leader).raft.header(for: follower.identity.instance),
+            body: .appendEntries(AppendEntries(previous: last, entries: entries, leaderCommit: end)))
+        follower.receive(.peerRequest(request, token: .max), now: now)
+        #expect(follower.flush(now: now, wallClock: 1).contains { if case .disk = $0 { true } else { false } })
+        #expect(follower.stateMachine.lastApplied == (count < ApplyQueue.deferredCount ? end : last.index))
+        _ = follower.flush(now: now, wallClock: 1)
+        #expect(follower.stateMachine.lastApplied == end)
     }
 
     @Test func aNodeThatHasNotAppliedAChangeOfTheTokensDoesNotTrustItsOwn() throws {
