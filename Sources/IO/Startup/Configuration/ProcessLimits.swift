@@ -27,15 +27,17 @@ public struct ConnectionLimit: Sendable, Equatable {
         // At least four connections from each of six peers.
         peers = min(max(shared / 8, 24), 1024)
         lingering = min(max(shared / 16, 4), 256)
-        chunkFiles = min(max(shared / 512, 1), 16)
-        let available = shared - peers - 2 * lingering - (chunkFiles - 1)
+        let available = shared - peers - 2 * lingering
         guard available > 0 else {
             throw StartFailure(
                 "this process is limited to \(descriptorLimit) file descriptors, and reserves \(descriptorLimit - available) for itself and its peers: raise the limit (ulimit -n)"
             )
         }
-        clients = requested ?? available
-        let limit = clients < available ? "--max-connections" : "the limit of file descriptors (ulimit -n)"
+        // Requested connections go first.
+        chunkFiles = max(min(shared / 512, 16, available - (requested ?? 0) + 1), 1)
+        let remaining = available - (chunkFiles - 1)
+        clients = requested ?? remaining
+        let limit = clients < remaining ? "--max-connections" : "the limit of file descriptors (ulimit -n)"
         advice = ": close some, or raise \(limit)"
         guard clients <= available else {
             throw StartFailure(

@@ -345,5 +345,8 @@ import Tiers
         let limit = try ConnectionLimit(requested: nil, descriptorLimit: descriptorLimit)
         #expect(limit.clients >= 1 && limit.peers >= 24 && limit.lingering >= 4 && limit.chunkFiles >= 1)
         #expect(limit.clients + limit.peers + 2 * limit.lingering + limit.chunkFiles - 1 + 64 <= descriptorLimit)
+        let most = try ConnectionLimit(
+            requested: limit.clients + limit.chunkFiles - 1, descriptorLimit: descriptorLimit)
+        #expect(most.chunkFiles == 1)
     }
 }
