@@ -270,8 +270,6 @@ public final class Replica {
         auditVoters(now: now)
         updateLimits(now: now)
         if limits.isRemoved { expireRequests(now: now) }
-        writes.dropNeedlessDeadlines()
-        reads.dropNeedlessDeadlines()
         driveHistory(now: now)
         if raft.isLeader { scheduleSessionExpiry(now: now) }
         recordConfiguration()

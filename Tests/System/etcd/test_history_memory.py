@@ -35,7 +35,8 @@ def test_the_history_takes_less_than_it_counts(started_node, value_size):
 
     # The first round fills the structures that have a fixed size.
     allocated, counted = (after - before for before, after in zip(overwrite(), overwrite(), strict=True))
-    assert 0.3 * counted < allocated < counted
+    assert allocated < counted
+    assert value_size + 20 < allocated / 150_000 < value_size + 80
 
 
 def test_a_large_history_is_reported_until_it_is_compacted(programs, member):

@@ -53,15 +53,15 @@ extension Replica {
         let limit: Instant = limits.isRemoved && forwards.inFlight.isEmpty && unapplied.isEmpty ? .never : now
         while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= limit {
             writes.deadlines.removeFirst()
-            guard let write = writes.waiting[oldest.number] else { continue }
+            guard let write = writes.waiting[oldest.id] else { continue }
             if case let format = write.operation.requiredFormat, format > stateMachine.diskFormat, acceptsWrites,
                 raft.leader != nil
             {
-                finishWrite(oldest.number, upgradePending(format))
+                finishWrite(oldest.id, upgradePending(format))
                 continue
             }
             finishWrite(
-                oldest.number,
+                oldest.id,
                 write.mayBeLogged
                     ? .failed(.outcomeUnknown(reason: "no majority acknowledged the write in time; \(reason)"))
                     : .failed(.unavailable(reason: reason)))
@@ -99,6 +99,18 @@ extension Replica {
         if !reads.renewals.isEmpty { due = min(due ?? .never, reads.nextRenewals) }
         // A pause that is over ends with the next flush; without a leader there is nobody to ask.
         return raft.leader == nil ? nil : due.map { max($0, now.advanced(byMilliseconds: 1)) }
+    }
+}
+
+/// In order of arrival, so in order of deadline.
+typealias RequestDeadlines = Deque<(at: Instant, id: UInt64)>
+
+extension RequestDeadlines {
+    /// Also drops the oldest ones while their requests are answered, which would otherwise stay for a whole timeout.
+    @inline(__always)
+    mutating func add<Request>(_ deadline: Instant, for id: UInt64, among waiting: borrowing SerialMap<Request>) {
+        while !isEmpty, !waiting.contains(self[0].id) { removeFirst() }
+        append((deadline, id))
     }
 }
 

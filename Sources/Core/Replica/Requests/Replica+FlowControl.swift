@@ -94,8 +94,9 @@ extension Replica {
                 && (isMoving($0.lastAdvance, now: now) || $0.matchIndex >= raft.commitIndex)
         }.map { [self] in Int(settings.maxLagBytes) - disk.byteCount - Int(log.bytes(after: $0.matchIndex)) }
         // What follows a snapshot must still be there when the snapshot has arrived.
-        let transfers = sender.transfers.lazy.filter { [self] in isMoving($0.lastProgress, now: now) }.map {
-            [self] in
+        let transfers = sender.transfers.lazy.filter { [self] in
+            $0.lastAdvance.map { isMoving($0, now: now) } ?? false
+        }.map { [self] in
             Int(retainedBytes(of: $0) / 2) - Int(log.bytes(after: $0.snapshot.position.index))
         }
         return min(members.min() ?? .max, transfers.min() ?? .max)

@@ -40,7 +40,7 @@ struct PendingReads {
     var waiting: SerialMap<Query> = SerialMap()
     /// The reads for which no round was started yet.
     var queue = Deque<ClientRequest.ID>()
-    var deadlines = Deque<(at: Instant, id: ClientRequest.ID)>()
+    var deadlines: RequestDeadlines = Deque()
     /// The reads that renew leases, until they join the queue.
     var renewals: [ClientRequest.ID] = []
     /// The owners of these leases, and of those that joined the queue last.
@@ -64,15 +64,15 @@ struct PendingReads {
 
     var isEmpty: Bool { waiting.isEmpty }
 
+    mutating func add(_ query: Query, for id: ClientRequest.ID, until deadline: Instant) {
+        waiting.set(query, forKey: id)
+        deadlines.add(deadline, for: id, among: waiting)
+    }
+
     /// Puts reads back that were asked in vain, those that still wait.
     mutating func requeue(_ ids: [ClientRequest.ID]) {
         queue.prepend(contentsOf: ids.filter { waiting[$0] != nil })
         mayRenew = true
-    }
-
-    /// As ``PendingWrites/dropNeedlessDeadlines()``.
-    mutating func dropNeedlessDeadlines() {
-        while let oldest = deadlines.first, !waiting.contains(oldest.id) { deadlines.removeFirst() }
     }
 
     /// Removes answered reads that nobody else removes: without a leader those in the queue, and while the log stands still those that
@@ -93,7 +93,7 @@ extension Replica {
                 .failed(.overloaded(reason: "\(reads.waiting.count) reads are waiting on this node; retry later")),
                 to: id)
         }
-        reads.waiting.set(query, forKey: id)
+        reads.add(query, for: id, until: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds))
         let renewed = query.renewedLeases
         if case .renew = query, renewed.count == 1 {
             addRenewal(id, renewed[0], now: now)
@@ -101,7 +101,6 @@ extension Replica {
             if !renewed.isEmpty { reads.mayRenew = true }
             reads.queue.append(id)
         }
-        reads.deadlines.append((now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds), id))
     }
 
     /// Starts one round for all reads of this turn: at this node's engine if it leads, else at the leader.

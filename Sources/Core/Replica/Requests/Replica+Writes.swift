@@ -49,8 +49,7 @@ struct PendingWrites {
     var gated: [Number] = []
     /// Large writes that were taken from `queue` and wait to be forwarded.
     var largeQueue: Deque<Number> = Deque()
-    /// In order of arrival, so in order of deadline.
-    var deadlines = Deque<(at: Instant, number: Number)>()
+    var deadlines: RequestDeadlines = Deque()
     /// The size of all operations that wait.
     private(set) var byteCount = 0
     /// The large writes that retries can join, by the scope of their key. Looked up.
@@ -66,7 +65,7 @@ struct PendingWrites {
         defer { nextNumber += 1 }
         waiting.set(write, forKey: nextNumber)
         if isGated { gated.append(nextNumber) } else { queue.append(nextNumber) }
-        deadlines.append((write.deadline, nextNumber))
+        deadlines.add(write.deadline, for: nextNumber, among: waiting)
         byteCount += write.byteCount
         return nextNumber
     }
@@ -88,11 +87,6 @@ struct PendingWrites {
 
     /// True while the write has no outcome yet.
     func isWaiting(_ number: Number?) -> Bool { number.map { waiting[$0] != nil } ?? false }
-
-    /// Drops the oldest deadlines while their writes are answered, which would otherwise stay for a whole timeout.
-    mutating func dropNeedlessDeadlines() {
-        while let oldest = deadlines.first, !waiting.contains(oldest.number) { deadlines.removeFirst() }
-    }
 
     /// Removes answered writes from the head of the queue: without a leader nobody else does.
     mutating func forgetAnswered() {
@@ -185,8 +179,7 @@ extension Replica {
             if claim.token <= stateMachine.lastApplied || claim.taken.isEmpty && claim.setAside.isEmpty {
                 if let result = result(of: query, for: id) { answer(result, to: id) }
             } else {
-                reads.waiting.set(query, forKey: id)
-                reads.deadlines.append((now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds), id))
+                reads.add(query, for: id, until: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds))
                 reads.confirmed.append(PendingReads.Confirmed(index: claim.token, ids: [id], ending: [], since: .zero))
             }
         }

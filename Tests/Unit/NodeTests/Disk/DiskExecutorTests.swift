@@ -58,7 +58,7 @@ import Testing
         let large = Int.random(in: 10..<40, using: &random)
         for step in 0..<40 {
             let gap = FileWriter.blockSize - end % FileWriter.blockSize
-            let small = random.choose([0, 8, 300, 300, 5000, gap - 1, gap, gap + FileWriter.blockSize])
+            let small = [0, 8, 300, 300, 5000, gap - 1, gap, gap + FileWriter.blockSize][Int(random.next() % 8)]
             let bytes = [UInt8](repeating: UInt8(step + 1), count: step == large ? BlockBuffer.capacity + small : small)
             if random.next() % 8 == 0 { executor = try newExecutor() }
             try executor.perform([.write(path: path, offset: UInt64(end), bytes: bytes)]).get()

@@ -1,12 +1,14 @@
+import Compaction
 import Links
 import Members
 import PeerProtocol
 import Raft
-import Replica
 import ReplicaTypes
 import Simulation
 import Testing
 import Tiers
+
+@testable import Replica
 
 /// The cases of a node's standing that ``AdminModelTests`` does not draw.
 @Suite struct StandingTests {
@@ -73,13 +75,15 @@ import Tiers
     }
 
     @Test(.slow) func aRemovalOutlastsASnapshotAndAJoinUndoesIt() throws {
-        var settings = SimulationSettings()
-        settings.replica.snapshotEntries = 1
-        let simulation = try Simulation.formed(settings)
+        let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2_000)
         try simulation.change(.leave(nodeID: "n3"), at: 0)
         simulation.run(forMilliseconds: 2_000)
         let removed = try simulation.replica(2)
+        removed.snapshots.begin(removed.stateMachine)
+        // A request makes the idle node take a turn.
+        _ = try simulation.ask(.get("key", .stale), at: 2)
+        simulation.run(forMilliseconds: 1_000)
         try #require(removed.snapshotPosition.index >= removed.raft.configurationIndex)
         simulation.restart(2)
         #expect(simulation.reason(2).contains("raftctl join n3"))

@@ -27,14 +27,15 @@ import Tiers
         #expect(replica.writes.gated.isEmpty && replica.writes.queue.isEmpty && replica.reads.queue.isEmpty)
     }
 
-    @Test func anAnsweredRequestLeavesNoDeadline() throws {
+    @Test func theDeadlinesOfAnsweredRequestsDoNotPileUp() throws {
         let simulation = try Simulation.formed()
         let leader = try simulation.roles().leader
-        let asked = [simulation.submit(.put("key", "value"), to: leader), simulation.submit(.get("key"), to: leader)]
-        try simulation.wait(withinMilliseconds: 500) { asked.allSatisfy { simulation.answers[$0] != nil } }
-        simulation.run(forMilliseconds: 200)
+        for _ in 0..<20 {
+            try simulation.put("key", "value", at: leader)
+            _ = try simulation.get("key", at: leader)
+        }
         let replica = try simulation.replica(leader)
-        #expect(replica.writes.deadlines.isEmpty && replica.reads.deadlines.isEmpty)
+        #expect(replica.writes.deadlines.count < 5 && replica.reads.deadlines.count < 5)
     }
 
     /// The index that was confirmed never comes.

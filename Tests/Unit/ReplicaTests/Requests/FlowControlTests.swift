@@ -84,7 +84,7 @@ import Tiers
         simulation.nodes[followers[0]].diskMicroseconds = 3_600_000_000...3_600_000_000
         let (mostLag, written) = try load(
             simulation, clients: 20, milliseconds: 4000, leader: leader, follower: followers[0])
-        #expect(mostLag > 1 << 20 && written > 2000, "\(written) writes")
+        #expect(mostLag > 1 << 20 && written > 2800, "\(written) writes")
         #expect(
             try simulation.replica(leader).status(now: simulation.now).faultTolerance == 0, "it is no spare any more")
         simulation.crash(followers[0])
