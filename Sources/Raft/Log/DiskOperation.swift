@@ -3,7 +3,7 @@
 public enum DiskOperation: Sendable, Equatable {
     /// Makes a file (it must not exist) of mode 0600. Its name is durable only after `syncDirectory`.
     case create(path: String)
-    /// Writes all of `bytes` at `offset`.
+    /// Writes all of `bytes` at `offset`. A running node only appends to a segment, so zeros may be written behind them there.
     case write(path: String, offset: UInt64, bytes: [UInt8])
     /// Writes `count` zero bytes at `offset`, in slices.
     case writeZeros(path: String, offset: UInt64, count: UInt64)

@@ -119,6 +119,7 @@ extension OrderedMap {
 
         /// Sets the value of `key` and returns the one it had.
         func put(_ key: [UInt8], making make: ([UInt8], Value?) -> Value) -> Value? {
+            // First, since it also brings the starts of all arrays into the cache at once.
             invariant(keys.has(count: values.count), "a leaf has as many keys as values")
             let position = keys.lowerBound(of: key)
             if keys.has(key, at: position) {

@@ -47,7 +47,7 @@ struct ChangeBlock: Sendable {
     var links: [Links] = []
     /// An item for each change: flags, and the revision less `firstRevision` as a varint. For a replaced entry follow
     /// its index as a varint, its life behind a length, and its value as the flags say.
-    private var items: [UInt8] = []
+    private var items: ByteWriter = ByteWriter()
     /// The offset of each item.
     private var starts: [UInt32] = []
     private var values: [[UInt8]] = []
@@ -67,20 +67,17 @@ struct ChangeBlock: Sendable {
         keys.append(change.key)
         links.append(new)
         starts.append(UInt32(items.count))
-        var writer: ByteWriter = ByteWriter()
-        swap(&writer.bytes, &items)
-        writer.append((change.after == nil ? Flag.isDelete : 0) | (change.before == nil ? 0 : Flag.sharesValue))
-        writer.appendVarint(UInt64(change.revision - firstRevision))
+        items.append((change.after == nil ? Flag.isDelete : 0) | (change.before == nil ? 0 : Flag.sharesValue))
+        items.appendVarint(UInt64(change.revision - firstRevision))
         if let before = change.before {
-            writer.appendVarint(before.versioned.revision)
-            let length: Int = writer.count
-            writer.append(0 as UInt8)
-            before.life?.encode(into: &writer)
-            writer.bytes[length] = UInt8(writer.count - length - 1)
-            writer.append(UInt8(values.count))
+            items.appendVarint(before.versioned.revision)
+            let length: Int = items.count
+            items.append(0 as UInt8)
+            before.life?.encode(into: &items)
+            items.bytes[length] = UInt8(items.count - length - 1)
+            items.append(UInt8(values.count))
             values.append(before.versioned.value)
         }
-        swap(&writer.bytes, &items)
     }
 
     /// Copies the small values into the items, and frees unused capacity. It does nothing while a copy of the state,
@@ -97,18 +94,18 @@ struct ChangeBlock: Sendable {
 
     private mutating func rewrite(from first: Int, copying isCopied: ([UInt8]) -> Bool) {
         let old: ChangeBlock = self
-        (items, values) = ([], [])
-        items.reserveCapacity(old.values.reduce(old.items.count) { $0 + (isCopied($1) ? $1.count : 0) })
+        (items, values) = (ByteWriter(), [])
+        items.bytes.reserveCapacity(old.values.reduce(old.items.count) { $0 + (isCopied($1) ? $1.count : 0) })
         for offset in starts.indices {
             starts[offset] = UInt32(items.count)
             guard offset >= first else { continue }
             let item: ArraySlice<UInt8> = old.item(at: offset)
-            items += item
+            items.append(bytes: item)
             guard (item.first ?? 0) & Flag.sharesValue != 0 else { continue }
-            let value: [UInt8] = old.values[Int(items.removeLast())]
+            let value: [UInt8] = old.values[Int(items.bytes.removeLast())]
             if isCopied(value) {
-                items[Int(starts[offset])] ^= Flag.sharesValue | Flag.hasValue
-                items += value
+                items.bytes[Int(starts[offset])] ^= Flag.sharesValue | Flag.hasValue
+                items.append(bytes: value)
             } else {
                 items.append(UInt8(values.count))
                 values.append(value)
@@ -118,10 +115,10 @@ struct ChangeBlock: Sendable {
 
     // MARK: Reading
 
-    func isDelete(at offset: Int) -> Bool { items[Int(starts[offset])] & Flag.isDelete != 0 }
+    func isDelete(at offset: Int) -> Bool { items.bytes[Int(starts[offset])] & Flag.isDelete != 0 }
 
     func revision(at offset: Int) -> Int64 {
-        var reader: ByteReader = ByteReader(items[(Int(starts[offset]) + 1)...])
+        var reader: ByteReader = ByteReader(items.bytes[(Int(starts[offset]) + 1)...])
         return firstRevision + Int64(Self.intact { () throws(ByteReader.Failure) in try reader.readVarint() })
     }
 
@@ -151,7 +148,7 @@ struct ChangeBlock: Sendable {
     }
 
     private func item(at offset: Int) -> ArraySlice<UInt8> {
-        items[Int(starts[offset])..<(offset + 1 < starts.count ? Int(starts[offset + 1]) : items.count)]
+        items.bytes[Int(starts[offset])..<(offset + 1 < starts.count ? Int(starts[offset + 1]) : items.count)]
     }
 
     @inline(__always)
