@@ -49,7 +49,9 @@ enum QuotaRefusal: Equatable {
 extension Operation {
     fileprivate var addsJobs: Bool {
         switch self {
-        case .queue(let command), .underLease(_, _, .queue(let command)): command.addsJobs
+        case .queue(let command): command.addsJobs
+        case .session(let command): command.addsJobs
+        case .underLease(_, _, let operation): operation.addsJobs
         default: false
         }
     }
@@ -117,10 +119,11 @@ extension Replica {
 
     /// The answer to ``Query/dryRun(_:)``. Only the leader knows the members' disk space, so that is not checked.
     func dryRun(_ operation: Operation) -> Answer {
+        let growth: Int = operation.byteCount + (operation.addsJobs ? jobReserve : 0)
         // `limits` lacks the entries that were applied in this turn.
-        let size: UInt64 = UInt64(stateMachine.contentBytes + operation.byteCount)
+        let size: UInt64 = UInt64(stateMachine.contentBytes + growth)
         if size > limits.stateLimit, stateMachine.mayGrow(by: operation),
-            !archiver.canMakeSpace(for: operation.byteCount, in: stateMachine, limit: limits.stateLimit),
+            !archiver.canMakeSpace(for: growth, in: stateMachine, limit: limits.stateLimit),
             case .full(let reason) = quotaRefusal(of: operation, growingTo: size)
         {
             return .failed(.quotaExceeded(reason: reason))

@@ -47,6 +47,15 @@ public struct SessionCommand: Sendable, Equatable {
         }
     }
 
+    /// True if it puts the record of a job, as the start of a reply does.
+    public var addsJobs: Bool {
+        guard case .write(let write) = action else { return false }
+        return write.keys.contains { (step: TransactionOperation) -> Bool in
+            guard step.value != nil, let queue = QueueLayout(of: step.key) else { return false }
+            return KeyOrder.key(step.key, startsWith: queue.record())
+        }
+    }
+
     /// The change of tags that comes with an append; `nil` when there is none.
     public var tagging: HeapCommand? {
         guard case .append(let entry, _, _, let tags) = action, !tags.isEmpty else { return nil }

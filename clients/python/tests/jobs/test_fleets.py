@@ -122,6 +122,38 @@ def test_a_full_cluster_drains(programs: Programs, tmp_path: Path) -> None:
         asyncio.run(main(cluster.nodes[0].url))
 
 
+@pytest.mark.extended
+def test_a_cluster_that_replies_have_filled_answers_them(programs: Programs, tmp_path: Path) -> None:
+    async def main(url: str) -> None:
+        async with asyncio.timeout(LONG), AsyncClient(url, timeout=50) as client:
+            queue = client.queue("q")
+
+            async def ask(chat: str, reply_id: str, size: int) -> None:
+                job = queue.job({"chat": chat, "padding": "x" * size})
+                await client.session(chat).reply(reply_id).start(append=["question"], job=job)
+
+            async def answer(job: Job) -> None:
+                async with client.session(job.data["chat"]).reply("r") as reply:
+                    await reply.write("answer")
+
+            await ask("first", "r", 0)
+            for size in 20_000, 0:
+                with pytest.raises(RaftdError, match="max-state-size"):
+                    for _ in range(1000):
+                        await ask(uuid4().hex, "r", size)
+            # A rejected question must not supersede the open reply.
+            with pytest.raises(RaftdError, match="max-state-size"):
+                await ask("first", "next", 20_000)
+            waiting = (await queue.stats()).waiting
+            assert len(await run_all(queue, answer, attempts=1)) == waiting > 1
+            assert (await queue.stats()).failed == 0
+            assert (await client.session("first").reply("r").read()).status == "complete"
+
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-state-size=2MiB"], count=1) as cluster:
+        cluster.start()
+        asyncio.run(main(cluster.nodes[0].url))
+
+
 def test_a_worker_waits_for_format_10(programs: Programs, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     async def main(cluster: Cluster) -> None:
         started: asyncio.Queue[Job] = asyncio.Queue()
