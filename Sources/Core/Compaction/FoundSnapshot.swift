@@ -7,7 +7,7 @@ public struct FoundSnapshot {
         public let stored: Snapshots.Stored
         /// True if it came from a leader. Then a crash may have come after it got its name and before the log continued behind it.
         let isReceived: Bool
-        public let stateMachine: StateMachine
+        public fileprivate(set) var stateMachine: StateMachine
         let cluster: ClusterID
 
         public var forLog: Recovery.Snapshot {
@@ -15,9 +15,15 @@ public struct FoundSnapshot {
         }
     }
 
-    public let newest: Newest?
+    public private(set) var newest: Newest?
     /// Operations that make durable what was found and remove what a crash left, to be performed before anything relies on it.
     public let repairs: [DiskOperation]
+
+    /// Returns `newest`, and keeps no copy of its state, which would retain every value that a replay replaces.
+    public mutating func takeState() -> Newest? {
+        defer { newest?.stateMachine = StateMachine() }
+        return newest
+    }
 
     /// Loads the newest snapshot. An older one never takes its place, since the log behind that one is gone.
     /// - Throws: `RecoveryFailure` if the snapshot is damaged, does not hold what its name says, or belongs to another cluster than

@@ -54,8 +54,8 @@ public struct ReplicaStart: Sendable {
         diskFormat: DiskFormat = .oldestWritable,
         image: some DirectoryImage, settings: SegmentedLog.Settings
     ) throws(RecoveryFailure) -> ReplicaStart {
-        let found = try FoundSnapshot.find(in: image, cluster: cluster)
-        var replay = Replay(found.newest)
+        var found = try FoundSnapshot.find(in: image, cluster: cluster)
+        var replay = Replay(found.takeState())
         let recovery = try SegmentedLog.recover(
             from: image, clusterID: cluster, settings: settings, snapshot: found.newest?.forLog
         ) { entries, commitIndex in
@@ -172,6 +172,8 @@ private struct Replay {
             engineLog.noteOnDisk(entry.position)
             tail.removeFirst()
         }
+        // discarded: no watch reads the evicted changes yet, so they are freed here
+        if stateMachine.historyStatus.evictedBytes > 1 << 20 { _ = stateMachine.releaseHistory(before: .max) }
     }
 
     private mutating func note(_ entry: LogEntry) {

@@ -6,8 +6,9 @@ import pytest
 from testbed.support.callers import api
 from testbed.support.commands import run
 from testbed.support.etcd import call
-from testbed.support.metrics import anonymous_memory, metric
-from testbed.support.waiting import eventually
+from testbed.support.metrics import anonymous_memory, metric, peak_memory
+from testbed.support.nodes import start
+from testbed.support.waiting import eventually, wait_status
 
 MIB = 1 << 20
 
@@ -18,6 +19,19 @@ def test_applied_entries_leave_memory(started_node):
     for number in range(600):
         assert api(node).ask("PUT", f"/v1/kv/{number}", "x" * 100_000).status == 201
     eventually("the memory to match the state", lambda: anonymous_memory(node) - empty < 60e6 + 16 * MIB)
+
+
+def test_a_start_keeps_no_value_that_the_log_replaces(started_node):
+    node = started_node("--segment-size=64MiB", "--snapshot-entries=600", "--max-history-size=1MiB")
+    empty = peak_memory(node)
+    assert call(api(node), "kv/put", key=b"hello").status == 200
+    for number in range(1500):
+        assert api(node).ask("PUT", f"/v1/kv/{number % 600}", "x" * 100_000).status in (200, 201)
+    wait_status(node, "to write a snapshot", lambda status: status["snapshot_index"] > 0)
+    node.kill()
+    start(node)
+    eventually("the node to serve", lambda: api(node).get("0").status == 200)
+    assert peak_memory(node) - empty < 60e6 + 40 * MIB
 
 
 @pytest.mark.extended
