@@ -38,10 +38,9 @@ extension Replica {
         }
     }
 
-    /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot is twice as large as that, so that
-    /// snapshots add about half to what is written. Large entries make one due by their size, before they are many, and so does a lack of
-    /// space if segments could be removed. A snapshot that has failed is due as soon as there is something to write, so that its error
-    /// does not stay.
+    /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot has outgrown that. Large entries
+    /// make one due by their size, before they are many, and so does a lack of space if segments could be removed. A snapshot that has
+    /// failed is due as soon as there is something to write, so that its error does not stay.
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0, !snapshots.isDamaged else { return snapshots.isDamaged }
@@ -56,8 +55,12 @@ extension Replica {
         // Most often the whole log is too small.
         guard isMuch || log.bytesOnDisk > limit else { return false }
         let behind = log.bytes(after: snapshots.newestIndex)
-        return (isMuch || behind > limit) && behind > 2 * (snapshots.newest?.size ?? 0)
+        return (isMuch || behind > limit) && behind > Self.logBytes(dueAfter: snapshots.newest?.size ?? 0)
     }
+
+    /// The log that must follow a snapshot of this size: twice as much, which halves the cost of snapshots, but at most
+    /// 512 MiB more, since a start replays it.
+    static func logBytes(dueAfter size: UInt64) -> UInt64 { size + min(size, 512 << 20) }
 
     func snapshotWritten(_ result: SnapshotWriter.Result, now: Instant) {
         let stored = Snapshots.Stored(

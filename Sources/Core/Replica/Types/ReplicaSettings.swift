@@ -48,7 +48,7 @@ public struct ReplicaSettings: Sendable {
     /// The least time between two rounds of messages for renewals of leases, which last a second at least.
     public var renewalIntervalMilliseconds: UInt64 = 50
 
-    /// The number of entries after which a snapshot is due, once the log since the last one is twice as large as that.
+    /// The number of entries after which a snapshot is due, once the log since the last one has outgrown that.
     public var snapshotEntries: UInt64 = 200_000
     /// The size of the log since the last snapshot after which one is due in any case; `nil`: four segments.
     public var snapshotLogBytes: UInt64?

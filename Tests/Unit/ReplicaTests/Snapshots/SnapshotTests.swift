@@ -56,6 +56,11 @@ import Tiers
         for (last, next) in zip(found, found.dropFirst()) { #expect((next.index - last.index) * 400 > 2 * last.size) }
     }
 
+    @Test func theLogBehindALargeSnapshotExceedsItByABoundedAmount() {
+        let sizes: [UInt64] = [0, 512, 513, 8192]
+        #expect(sizes.map { Replica.logBytes(dueAfter: $0 << 20) >> 20 } == [0, 1024, 1025, 8704])
+    }
+
     @Test(.slow) func aRestartFromASnapshotGivesTheSameState() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: 0) }
