@@ -15,10 +15,6 @@ struct ApplyQueue {
         indirect case done(ApplyJob.Result, since: Instant)
     }
 
-    /// This many entries wait for a second flush, so that the disk and the peers work while they are applied. For
-    /// fewer, that flush would cost more than it gains.
-    static let deferredCount: Int = 8
-
     private var entries: Deque<LogEntry> = Deque()
     private(set) var byteCount: Int = 0
     /// The index of the last queued entry that changes the access tokens.
@@ -65,7 +61,8 @@ extension Replica {
     /// Applies committed entries as far as the turn allows, and answers the requests that wait for them.
     func apply(_ committed: [LogEntry], now: Instant) {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
-        if unapplied.isEmpty, committed.count >= ApplyQueue.deferredCount, !effects.isEmpty || !disk.entries.isEmpty {
+        // They wait for a second flush, so that the disk and the peers work while they are applied.
+        if unapplied.isEmpty, !effects.isEmpty || !disk.entries.isEmpty {
             for entry in committed { unapplied.append(entry) }
             needsFlush = true
             return

@@ -43,6 +43,8 @@ import Tiers
         simulation.run(forMilliseconds: seed > 4 ? 20_000 : 0)
         var start = simulation.now
         let lease = try put(seconds: 12, in: simulation)
+        // Until the commit index is on disk, a node that restarts does not have the key at once.
+        simulation.run(forMilliseconds: 1000)
         for _ in 0..<2 { try changeLeader(in: simulation, &random, for: 3000) }
         if seed.isMultiple(of: 2) {
             start = simulation.now

@@ -18,8 +18,7 @@ import Tiers
         func rename(_: String) {}
     }
 
-    @Test(arguments: [ApplyQueue.deferredCount - 1, ApplyQueue.deferredCount])
-    func theDiskStartsBeforeManyEntriesAreApplied(count: Int) throws {
+    @Test(arguments: [1, 20]) func theDiskStartsBeforeEntriesAreApplied(count: Int) throws {
         let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
@@ -32,7 +31,7 @@ import Tiers
             body: .appendEntries(AppendEntries(previous: last, entries: entries, leaderCommit: end)))
         follower.receive(.peerRequest(request, token: .max), now: now)
         #expect(follower.flush(now: now, wallClock: 1).contains { if case .disk = $0 { true } else { false } })
-        #expect(follower.stateMachine.lastApplied == (count < ApplyQueue.deferredCount ? end : last.index))
+        #expect(follower.stateMachine.lastApplied == last.index)
         _ = follower.flush(now: now, wallClock: 1)
         #expect(follower.stateMachine.lastApplied == end)
     }
