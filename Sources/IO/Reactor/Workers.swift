@@ -16,8 +16,6 @@ public final class Workers {
         fileprivate var depth: Int { self == .short ? 8 : 1 }
     }
 
-    /// Returns the free pages of the program's allocator to the system.
-    public var trimAllocator: @Sendable () -> Void = {}
     private let loop: EventLoop
     private let threads: DiskWorker
     /// For each lane, closures that submit a job.
@@ -58,11 +56,6 @@ public final class Workers {
     public func release(_ value: some Sendable, then completion: @escaping () -> Void) {
         let pending: PendingWork<Void> = PendingWork { withExtendedLifetime(value) {} }
         loop.deferLong { [self] in run(.short, { pending.finish(running: false) ?? () }, then: completion) }
-    }
-
-    /// Returns the allocator's free pages to the system. The loop's allocations wait meanwhile, so this is for rare use.
-    public func returnFreeMemory() {
-        run(.long, trimAllocator, then: {})
     }
 
     private func submit(_ lane: Lane) {

@@ -51,7 +51,6 @@ public enum Daemon {
         for warning in options.warnings + directory.warnings { logger.warning("\(warning)") }
 
         let loop = try Result { () throws(ReactorError) in try EventLoop() }.mapError { StartFailure("\($0)") }.get()
-        loop.workers.trimAllocator = trim
         let certificates =
             options.security.usesTLS
             ? try NodeCertificates(for: options, now: Int64(WallClock.milliseconds / 1000)) : nil
@@ -70,12 +69,13 @@ public enum Daemon {
         let replica = Replica(
             try recovery.run(logger, notifier), settings: settings, boot: random.next(), seed: random.next(),
             now: Instant(nanoseconds: loop.nowNanoseconds))
-        // Replay has freed the parts of the snapshot that it replaced.
-        loop.workers.returnFreeMemory()
         let resolver = NameResolver(on: loop)
         let driver = ReplicaDriver(
             on: loop, replica: replica, disk: try DiskRunner(on: loop, directory: directory), resolver: resolver,
             random: SeededRandom(seed: random.next()), log: log)
+        driver.trimAllocator = trim
+        // Replay has freed the parts of the snapshot that it replaced.
+        driver.returnFreeMemory()
         driver.setup = options.setup(in: directory)
         driver.requiresTokens = options.security.requiresTokens
         driver.recorder = directory.record.map { MachineRecorder($0, on: loop) }

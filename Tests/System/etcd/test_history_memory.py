@@ -21,6 +21,18 @@ def test_applied_entries_leave_memory(started_node):
     eventually("the memory to match the state", lambda: anonymous_memory(node) - empty < 60e6 + 16 * MIB)
 
 
+def test_a_compaction_returns_memory_to_the_system(started_node):
+    node = started_node("--segment-size=64MiB")
+    assert call(api(node), "kv/put", key=b"hello").status == 200
+    for _ in range(1500):
+        assert api(node).ask("PUT", "/v1/kv/large", "x" * 100_000).status in (200, 201)
+    full = anonymous_memory(node)
+    revision = call(api(node), "kv/put", key=b"hello").json()["header"]["revision"]
+    assert call(api(node), "kv/compaction", revision=revision).status == 200
+    # The history of /v1 keeps 64 MiB of the 150 MB.
+    eventually("the memory to return", lambda: anonymous_memory(node) < full - 50e6, 30)
+
+
 def test_a_start_keeps_no_value_that_the_log_replaces(started_node):
     node = started_node("--segment-size=64MiB", "--snapshot-entries=600", "--max-history-size=1MiB")
     empty = peak_memory(node)
