@@ -168,12 +168,8 @@ let package = Package(
                 "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI",
                 "Console", "TLS", "HTTP2", "Reactor", "Transport", "Storage", "Startup", logging,
             ], swiftSettings: optimized),
-        .systemLibrary(
-            name: "CTCMalloc", path: "Sources/Programs/CTCMalloc", pkgConfig: "libtcmalloc_minimal",
-            providers: [.apt(["libgoogle-perftools-dev"])]),
         .executableTarget(
-            name: "raftd", dependencies: ["CTCMalloc", "Node"], path: "Sources/Programs/raftd", swiftSettings: optimized
-        ),
+            name: "raftd", dependencies: ["Node"], path: "Sources/Programs/raftd", swiftSettings: optimized),
         .target(
             name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], path: "Sources/Programs/Load",
             swiftSettings: optimized),

@@ -2,6 +2,7 @@
 
 #include "CLinux.h"
 
+#include <malloc.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -14,3 +15,7 @@ bool process_ignores(int signal) {
 int process_adopt_orphans(void) { return prctl(PR_SET_CHILD_SUBREAPER, 1); }
 
 void process_set_name(const char *name) { prctl(PR_SET_NAME, name); }
+
+void allocator_trim(void) { malloc_trim(0); }
+
+void allocator_disable_fast_bins(void) { mallopt(M_MXFAST, 0); }

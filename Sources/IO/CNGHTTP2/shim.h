@@ -1,2 +1,4 @@
 #include <nghttp2/nghttp2.h>
 #include <string.h>
+
+#include "block_cache.h"

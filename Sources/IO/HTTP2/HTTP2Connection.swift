@@ -85,8 +85,9 @@ public final class HTTP2Connection {
         nghttp2_option_set_max_continuations(options, 8)
         nghttp2_option_set_max_settings(options, 32)
         nghttp2_option_set_max_outbound_ack(options, 100)
+        var allocator: nghttp2_mem = cnghttp2_caching_allocator()
         let owner: UnsafeMutableRawPointer = Unmanaged.passUnretained(self).toOpaque()
-        allocated(nghttp2_session_server_new2(&session, Self.callbacks, owner, options))
+        allocated(nghttp2_session_server_new3(&session, Self.callbacks, owner, options, &allocator))
         let settings = [
             (NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, Self.maximumStreams),
             (NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, Self.maximumHeaderBytes),

@@ -1,4 +1,5 @@
 import Bytes
+import CLinux
 
 // The end of a turn, and how turns share their time: docs/internals/event-loop.md#bounded-turns.
 
@@ -7,6 +8,9 @@ extension EventLoop {
     private static let maximumRounds: Int = 8
     /// The time after which a turn begins no more long work.
     private static let longWorkNanoseconds: UInt64 = 1_000_000
+
+    /// Makes the process's allocator free memory in small steps. Call it once, before any thread starts.
+    public static func avoidAllocatorPauses() { allocator_disable_fast_bins() }
 
     /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current
     /// call.

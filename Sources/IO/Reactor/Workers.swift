@@ -1,4 +1,5 @@
 import Bytes
+import CLinux
 import Synchronization
 
 /// Threads for computations that would take too long on the event loop: docs/internals/event-loop.md#bounded-turns.
@@ -56,6 +57,11 @@ public final class Workers {
     public func release(_ value: some Sendable, then completion: @escaping () -> Void) {
         let pending: PendingWork<Void> = PendingWork { withExtendedLifetime(value) {} }
         loop.deferLong { [self] in run(.short, { pending.finish(running: false) ?? () }, then: completion) }
+    }
+
+    /// Returns the allocator's free pages to the system. The loop's allocations wait meanwhile, so this is for rare use.
+    public func returnFreeMemory() {
+        run(.long, { allocator_trim() }, then: {})
     }
 
     private func submit(_ lane: Lane) {

@@ -16,16 +16,15 @@ import Storage
 /// The daemon's main program.
 public enum Daemon {
     /// Runs until the node has stopped, then exits.
-    /// - Parameter trim: returns the allocator's free pages to the system. Only the program links the allocator, so that
-    ///   tests can run with a sanitizer's.
-    public static func main(trimmingAllocatorWith trim: @escaping @Sendable () -> Void) -> Never {
+    public static func main() -> Never {
+        EventLoop.avoidAllocatorPauses()
         DaemonSignals.prepare()
         StandardStreams.detachError()
         do throws(StartFailure) {
             switch Options.launch() {
             case .print(let text): Console.say(text)
             case .refuse(let failure): throw failure
-            case .run(let options): try serve(options, trim)
+            case .run(let options): try serve(options)
             case .check(let options):
                 try ConfigurationCheck.report(on: options, now: Int64(WallClock.milliseconds / 1000)).forEach(
                     Console.say)
@@ -41,7 +40,7 @@ public enum Daemon {
     }
 
     /// Runs a node until it has stopped.
-    private static func serve(_ options: Options, _ trim: @escaping @Sendable () -> Void) throws(StartFailure) {
+    private static func serve(_ options: Options) throws(StartFailure) {
         StandardStreams.openMissing()
         let log = NodeLog(level: options.logLevel, format: options.logFormat)
         let logger = log.logger
@@ -69,13 +68,12 @@ public enum Daemon {
         let replica = Replica(
             try recovery.run(logger, notifier), settings: settings, boot: random.next(), seed: random.next(),
             now: Instant(nanoseconds: loop.nowNanoseconds))
+        // Replay has freed the parts of the snapshot that it replaced, in an arena that the loop does not allocate from.
+        loop.workers.returnFreeMemory()
         let resolver = NameResolver(on: loop)
         let driver = ReplicaDriver(
             on: loop, replica: replica, disk: try DiskRunner(on: loop, directory: directory), resolver: resolver,
             random: SeededRandom(seed: random.next()), log: log)
-        driver.trimAllocator = trim
-        // Replay has freed the parts of the snapshot that it replaced.
-        driver.returnFreeMemory()
         driver.setup = options.setup(in: directory)
         driver.requiresTokens = options.security.requiresTokens
         driver.recorder = directory.record.map { MachineRecorder($0, on: loop) }

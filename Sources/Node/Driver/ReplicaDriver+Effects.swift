@@ -25,8 +25,8 @@ extension ReplicaDriver {
         case .chunkJob(let job, let id): disk.perform(job) { [weak self] in self?.receive(.chunkJobDone(id: id, $0)) }
         case .apply(let job): loop.workers.run(.apply, job.perform) { [weak self] in self?.receive(.entryApplied($0)) }
         case .free(let value, let returnsMemory):
-            loop.workers.release(value) { [weak self] in if returnsMemory { self?.returnFreeMemory() } }
-        case .returnMemory: returnFreeMemory()
+            loop.workers.release(value) { [loop] in if returnsMemory { loop.workers.returnFreeMemory() } }
+        case .returnMemory: loop.workers.returnFreeMemory()
         case .findLeftovers: disk.findLeftovers { [weak self] in self?.receive(.leftoversFound($0)) }
         case .send(let request, let address, let channel, let context):
             links.send(request, to: address, channel, context)
@@ -107,11 +107,8 @@ extension ReplicaDriver {
     /// Frees the state that a snapshot has replaced, on a worker, since it may be large.
     func releaseRetired() {
         guard retired != nil, !replica.isInstallingSnapshot else { return }
-        disk.release(&retired) { [weak self] in self?.returnFreeMemory() }
+        disk.release(&retired) { [loop] in loop.workers.returnFreeMemory() }
     }
-
-    /// The loop's allocations may wait meanwhile, so this is for rare use.
-    func returnFreeMemory() { loop.workers.run(.long, trimAllocator, then: {}) }
 
     // MARK: What the disk says
 

@@ -73,8 +73,6 @@ final class ReplicaDriver: ReplicaAccess {
     var onFlushed: (() -> Void)?
     /// Tells whether clients follow this node's state.
     var hasReaders: () -> Bool = { false }
-    /// Returns the free pages of the program's allocator to the system.
-    var trimAllocator: @Sendable () -> Void = {}
     /// Called before the process ends at once.
     var onExit: (() -> Void)?
 

@@ -1,4 +1,3 @@
-import CTCMalloc
 import Node
 
-Daemon.main(trimmingAllocatorWith: MallocExtension_ReleaseFreeMemory)
+Daemon.main()

@@ -20,14 +20,7 @@ TOOLS = """
     sed setpriv sha256sum sort stat true uname
 """
 BUILT = "error: the build has started"
-LIBRARIES = {
-    "libuv": "1.48.0",
-    "openssl": "3.0.13",
-    "libnghttp2": "1.59.0",
-    "libisal": "2.31",
-    "libtcmalloc_minimal": "2.15",
-    "libutf8proc": "3",
-}
+LIBRARIES = {"libuv": "1.48.0", "openssl": "3.0.13", "libnghttp2": "1.59.0", "libisal": "2.31", "libutf8proc": "3"}
 """Those of Ubuntu 24.04."""
 
 
@@ -106,7 +99,7 @@ CASES = {
     "no git": ({"git": None}, "equivalents of Debian's git$"),
     "dnf": (
         dict.fromkeys(LIBRARIES) | {"dnf": ""},
-        "dnf install isa-l-devel libnghttp2-devel openssl-devel gperftools-devel utf8proc-devel libuv-devel$",
+        "dnf install isa-l-devel libnghttp2-devel openssl-devel utf8proc-devel libuv-devel$",
     ),
     "old libuv": ({"libuv": "1.40.0"}, "libuv 1.40.0 is too old: raftd needs 1.43"),
     "old openssl": ({"openssl": "1.1.1f"}, "openssl 1.1.1f is too old: raftd needs 3.0"),

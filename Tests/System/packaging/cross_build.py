@@ -9,10 +9,7 @@ from testbed.programs import Programs
 from . import systems
 from .fresh_system import DEBIAN_SWIFT, FreshSystem
 
-LIBRARIES = (
-    "libc6-dev,libgoogle-perftools-dev,libisal-dev,libnghttp2-dev,libssl-dev,libstdc++-15-dev,libswiftlang,"
-    "libutf8proc-dev,libuv1-dev"
-)
+LIBRARIES = "libc6-dev,libisal-dev,libnghttp2-dev,libssl-dev,libstdc++-15-dev,libswiftlang,libutf8proc-dev,libuv1-dev"
 SWIFT = "usr/libexec/swift/lib/swift"
 DESTINATION = {
     "version": 1,

@@ -20,8 +20,7 @@ test -z "$(command -v swift python3)"
 mkdir '/opt/any place' && cd '/opt/any place'
 tar --extract --strip-components=1 --file /packages/raftd-*-linux-*.tar.gz
 test -z "$(ldd bin/* | grep -F '=>' | grep -vE '/opt/any place/|lib(c|m|stdc[+][+]|gcc_s)[.]so')"
-ls licenses/{LICENSE,NOTICE,libssl3*,libuv1*,libnghttp2*,libisal2*,libtcmalloc*,libutf8proc*}
-ls share/zsh/site-functions/_raft{d,ctl}
+ls licenses/{LICENSE,NOTICE,libssl3*,libuv1*,libnghttp2*,libisal2*,libutf8proc*} share/zsh/site-functions/_raft{d,ctl}
 ls share/fish/vendor_completions.d/raft{d,ctl}.fish
 . share/bash-completion/completions/raftd && . share/bash-completion/completions/raftctl
 complete -p raftd raftctl

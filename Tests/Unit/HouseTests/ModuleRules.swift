@@ -39,7 +39,6 @@ import Testing
     /// The one target that may import a C library.
     private static let owners = [
         "CLibUV": "Reactor", "CLibSSL": "TLS", "CNGHTTP2": "HTTP2", "CISAL": "Bytes", "CUTF8Proc": "Bytes",
-        "CTCMalloc": "raftd",
     ]
 
     /// With imports internal by default the compiler keeps a library's types out of `public` declarations, unless the

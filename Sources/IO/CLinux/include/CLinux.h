@@ -25,6 +25,13 @@ int process_adopt_orphans(void);
 /// Sets the name that ps(1) and killall(1) use.
 void process_set_name(const char *name);
 
+/// Returns the allocator's free memory to the system: malloc_trim(3).
+void allocator_trim(void);
+
+/// Turns off glibc's "fast bins". It merges them all in one later call, which takes tens of milliseconds after a mass
+/// disconnect or delete.
+void allocator_disable_fast_bins(void);
+
 // MARK: TCP sockets
 
 /// Accepts a connection that neither blocks nor outlives an exec.
