@@ -106,11 +106,15 @@ extension Replica {
     /// The part of the state's limit that new jobs leave free, in bytes, so that their handlers can still write.
     private var jobReserve: Int { Int(clamping: min(limits.stateLimit, 1 << 60) / 10) }
 
+    /// The bytes of the state's limit that must be free for an operation.
+    private func requiredSpace(for operation: Operation) -> Int {
+        operation.byteCount + (operation.addsJobs ? jobReserve : 0)
+    }
+
     /// The reason why an operation may not enlarge the state; `nil` if it may.
     func quotaRefusal(of operation: Operation) -> QuotaRefusal? {
-        let reserve = operation.addsJobs ? jobReserve : 0
         let growth =
-            operation.byteCount + reserve
+            requiredSpace(for: operation)
             + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
         let size: UInt64 = UInt64(limits.contentBytes + backlog + growth)
         guard size > limits.stateLimit, stateMachine.mayGrow(by: operation) else { return nil }
@@ -119,7 +123,7 @@ extension Replica {
 
     /// The answer to ``Query/dryRun(_:)``. Only the leader knows the members' disk space, so that is not checked.
     func dryRun(_ operation: Operation) -> Answer {
-        let growth: Int = operation.byteCount + (operation.addsJobs ? jobReserve : 0)
+        let growth: Int = requiredSpace(for: operation)
         // `limits` lacks the entries that were applied in this turn.
         let size: UInt64 = UInt64(stateMachine.contentBytes + growth)
         if size > limits.stateLimit, stateMachine.mayGrow(by: operation),
