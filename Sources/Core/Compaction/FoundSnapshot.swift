@@ -7,7 +7,6 @@ public struct FoundSnapshot {
         public let stored: Snapshots.Stored
         /// True if it came from a leader. Then a crash may have come after it got its name and before the log continued behind it.
         let isReceived: Bool
-        public fileprivate(set) var stateMachine: StateMachine
         let cluster: ClusterID
 
         public var forLog: Recovery.Snapshot {
@@ -15,15 +14,13 @@ public struct FoundSnapshot {
         }
     }
 
-    public private(set) var newest: Newest?
+    public let newest: Newest?
     /// Operations that make durable what was found and remove what a crash left, to be performed before anything relies on it.
     public let repairs: [DiskOperation]
+    private var state: StateMachine?
 
-    /// Returns `newest`, and keeps no copy of its state, which would retain every value that a replay replaces.
-    public mutating func takeState() -> Newest? {
-        defer { newest?.stateMachine = StateMachine() }
-        return newest
-    }
+    /// Returns the state of `newest` once. A copy that stayed here would retain every value that a replay replaces.
+    public mutating func takeState() -> StateMachine? { state.take() }
 
     /// Loads the newest snapshot. An older one never takes its place, since the log behind that one is gone.
     /// - Throws: `RecoveryFailure` if the snapshot is damaged, does not hold what its name says, or belongs to another cluster than
@@ -44,13 +41,13 @@ public struct FoundSnapshot {
         // What is found may not be durable yet, and the log's repairs may rely on it.
         let repairs =
             (newest == nil ? [] : sync) + (leftovers.isEmpty ? [] : leftovers.map { .remove(path: $0) } + sync)
-        return FoundSnapshot(
-            newest: try newest.map { file throws(RecoveryFailure) in try load(file, image, cluster) }, repairs: repairs)
+        let loaded = try newest.map { file throws(RecoveryFailure) in try load(file, image, cluster) }
+        return FoundSnapshot(newest: loaded?.snapshot, repairs: repairs, state: loaded?.state)
     }
 
     private static func load(
         _ file: SnapshotFile, _ image: some DirectoryImage, _ cluster: ClusterID
-    ) throws(RecoveryFailure) -> Newest {
+    ) throws(RecoveryFailure) -> (snapshot: Newest, state: StateMachine) {
         let loaded = try LoadedSnapshot.read(file.path, from: image)
         let state = loaded.stateMachine
         let owner = state.configuration.clusterID
@@ -65,9 +62,10 @@ public struct FoundSnapshot {
             throw .corruption(
                 CorruptionError(path: file.path, offset: 0, reason: "it belongs to cluster \(owner), not \(cluster)"))
         }
-        return Newest(
+        let snapshot = Newest(
             stored: Snapshots.Stored(
                 position: file.position, path: file.path, size: loaded.size, checksum: loaded.checksum),
-            isReceived: file.isReceived, stateMachine: loaded.stateMachine, cluster: owner)
+            isReceived: file.isReceived, cluster: owner)
+        return (snapshot, state)
     }
 }

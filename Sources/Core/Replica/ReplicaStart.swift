@@ -145,10 +145,10 @@ private struct Replay {
     /// The entries that were read and are not known to be committed.
     private var tail = Deque<LogEntry>()
 
-    init(_ snapshot: FoundSnapshot.Newest?) {
+    init(_ snapshot: StateMachine?) {
         hasData = snapshot != nil
-        stateMachine = snapshot?.stateMachine ?? StateMachine()
-        engineLog = RaftLog(base: snapshot?.stored.position ?? .zero)
+        stateMachine = snapshot ?? StateMachine()
+        engineLog = RaftLog(base: snapshot?.position ?? .zero)
         if snapshot != nil { configurations = [(stateMachine.configurationIndex, stateMachine.configuration)] }
     }
 
