@@ -119,10 +119,12 @@ import Tiers
         }
     }
 
-    @Test(arguments: [1, 1 << 47 - 1, 1 << 47] as [Int64], [0, 1, 1 << 47 - 1 << 32, 1 << 47 - 1, .max] as [Int64])
-    func aKeyKeepsRevisionsOfAnySizeAndDistance(modified: Int64, created: Int64) {
-        let life = KeyLife.make(created: created, modified: modified, version: 0xFFFF, lease: 0)
-        #expect([life.created, life.modified, life.version] == [created, modified, 0xFFFF])
+    @Test(arguments: [1, 1 << 32 - 1, 1 << 32, .max] as [Int64], [1, 2, 1 << 32 - 1, 1 << 32] as [Int64])
+    func aKeyKeepsRevisionsOfAnySizeAndDistance(modified: Int64, version: Int64) {
+        for created in [0, 1, modified - 1 << 32, modified - 1, modified, .max] {
+            let life = KeyLife.make(created: created, modified: modified, version: version, lease: 0)
+            #expect([life.created, life.modified, life.version, life.lease] == [created, modified, version, 0])
+        }
     }
 
     @Test func aFullHistoryLosesAQuarterAtOnceByTheSmallestLimit() throws {

@@ -52,7 +52,7 @@ import Tiers
         var past: [(event: WatchEvent, hash: UInt32, totals: ChangeTotals)] = []
         var first: Int64 = 2
         for _ in 0..<6 {
-            // The blocks that it shares stay unpacked.
+            // It delays the packing of blocks.
             let copy = random.choose([nil, nil, store.state.keyspace])
             for _ in 0..<Int.random(in: 1...2500, using: &random) {
                 guard let event = change(&random) else { continue }
@@ -79,16 +79,21 @@ import Tiers
     }
 
     @Test(arguments: [ChangeBlock.packedValueSize, ChangeBlock.packedValueSize + 1], [false, true])
-    func anOldValueLosesItsAllocationIfItIsSmallAndNoCopyHasIt(size: Int, isCopied: Bool) throws {
+    func anOldValueLosesItsAllocationIfItIsSmallOnceNoCopyHasIt(size: Int, isCopied: Bool) throws {
         func address(_ value: [UInt8]?) -> Int? { value?.withUnsafeBytes { Int(bitPattern: $0.baseAddress) } }
         store.write(.set("a", String(repeating: "v", count: size)))
         let value = try #require(store.state.etcdKey(bytes("a"))?.value)
         for _ in 0..<ChangeBlock.capacity { store.write(.set("a")) }
-        let copy = isCopied ? store.state.keyspace : nil
-        for _ in 0..<200 { store.write(.set("a")) }
-        withExtendedLifetime(copy) {}
+        withExtendedLifetime(isCopied ? store.state.keyspace : nil) {
+            for _ in 0..<200 { store.write(.set("a")) }
+        }
         let kept = store.state.history.revisions.log.oldEntry(at: 1)?.versioned.value
         #expect(kept == value)
         #expect((address(kept) == address(value)) == (isCopied || size > ChangeBlock.packedValueSize))
+
+        for _ in 0..<200 { store.write(.set("a")) }
+        let later = store.state.history.revisions.log.oldEntry(at: 1)?.versioned.value
+        #expect(later == value)
+        #expect((address(later) == address(value)) == (size > ChangeBlock.packedValueSize))
     }
 }

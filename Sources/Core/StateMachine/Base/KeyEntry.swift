@@ -55,16 +55,32 @@ struct KeyEntry: Sendable {
 }
 
 /// The revisions and the lease of a key in etcd's API. An object, so that clusters without etcd's clients spend one word on it.
+/// This class is the first version of a key without a lease, and takes 32 bytes of glibc's heap.
 ///
 /// Unchecked: `place` is set before another thread can see the object.
 class KeyLife: @unchecked Sendable, ByteEncodable {
-    /// The form with a lease, or with numbers that do not fit the other. It takes 64 bytes instead of 32.
+    /// Any other version without a lease, in 48 bytes.
+    private final class Updated: KeyLife, @unchecked Sendable {
+        private let numbers: (modified: Int64, age: UInt32, version: UInt32)
+
+        /// - Parameter age: `modified` less `created`.
+        init(modified: Int64, age: UInt32, version: UInt32) {
+            numbers = (modified, age, version)
+            super.init(revision: 0)
+        }
+
+        override var created: Int64 { numbers.modified &- Int64(numbers.age) }
+        override var modified: Int64 { numbers.modified }
+        override var version: Int64 { Int64(numbers.version) }
+    }
+
+    /// The form with a lease, or with numbers that do not fit the others, in 64 bytes.
     private final class Wide: KeyLife, @unchecked Sendable {
         private let numbers: (created: Int64, modified: Int64, version: Int64, lease: Int64)
 
         init(created: Int64, modified: Int64, version: Int64, lease: Int64) {
             numbers = (created, modified, version, lease)
-            super.init(modifiedAndVersion: 0, age: 0)
+            super.init(revision: 0)
         }
 
         override var created: Int64 { numbers.created }
@@ -76,31 +92,26 @@ class KeyLife: @unchecked Sendable, ByteEncodable {
     /// The most bytes that it takes.
     static let overhead = 64
 
-    /// In 47 and 16 bits.
-    private let modifiedAndVersion: Int64
-    /// `modified` less `created`.
-    private let age: UInt32
+    private let revision: UInt32
     /// The place of its change in this node's ``ChangeLog``, which sets and checks it. No part of the state.
     final var place: Int32 = -1
 
-    private init(modifiedAndVersion: Int64, age: UInt32) {
-        self.modifiedAndVersion = modifiedAndVersion
-        self.age = age
-    }
+    private init(revision: UInt32) { self.revision = revision }
 
     /// In etcd's revisions.
-    var created: Int64 { modifiedAndVersion >> 16 - Int64(age) }
-    var modified: Int64 { modifiedAndVersion >> 16 }
+    var created: Int64 { Int64(revision) }
+    var modified: Int64 { Int64(revision) }
     /// The puts since its creation.
-    var version: Int64 { modifiedAndVersion & 0xFFFF }
+    var version: Int64 { 1 }
     /// 0 for none.
     var lease: Int64 { 0 }
 
     static func make(created: Int64, modified: Int64, version: Int64, lease: Int64) -> KeyLife {
-        guard lease == 0, modified >> 47 == 0, version >> 16 == 0, let age = UInt32(exactly: modified &- created) else {
+        guard lease == 0, let age = UInt32(exactly: modified &- created), let puts = UInt32(exactly: version) else {
             return Wide(created: created, modified: modified, version: version, lease: lease)
         }
-        return KeyLife(modifiedAndVersion: modified << 16 | version, age: age)
+        if age == 0, puts == 1, let revision = UInt32(exactly: modified) { return KeyLife(revision: revision) }
+        return Updated(modified: modified, age: age, version: puts)
     }
 
     /// The life of an entry that replaces `previous` at a revision.

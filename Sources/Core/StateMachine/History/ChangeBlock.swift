@@ -32,13 +32,13 @@ struct ChangeBlock: Sendable {
 
     private enum Flag {
         static let isDelete: UInt8 = 1
-        /// The item ends with the replaced value's index in `values`, or with that value itself.
+        /// The item ends with the replaced value's index in `values` as one byte, or with that value itself.
         static let sharesValue: UInt8 = 2
         static let hasValue: UInt8 = 4
     }
 
-    /// Small, since the first write after a copy of the state copies a block. An index in `values` fits one byte.
-    static let capacity: Int = 256
+    /// With 256, packed items fit fewer gaps of the heap. With 32, the headers of the arrays take more than that saves.
+    static let capacity: Int = 64
     /// The largest value that ``pack()`` copies, in bytes. An array of its own takes about 50 more.
     static let packedValueSize: Int = 512
 
@@ -48,8 +48,8 @@ struct ChangeBlock: Sendable {
     /// An item for each change: flags, and the revision less `firstRevision` as a varint. For a replaced entry follow
     /// its index as a varint, its life behind a length, and its value as the flags say.
     private var items: ByteWriter = ByteWriter()
-    /// The offset of each item.
-    private var starts: [UInt32] = []
+    /// The offset of each item. All items together take less than 40 KB.
+    private var starts: [UInt16] = []
     private var values: [[UInt8]] = []
     /// Shared with each copy of this block.
     private var copies: Marker = Marker()
@@ -66,7 +66,7 @@ struct ChangeBlock: Sendable {
         }
         keys.append(change.key)
         links.append(new)
-        starts.append(UInt32(items.count))
+        starts.append(UInt16(items.count))
         items.append((change.after == nil ? Flag.isDelete : 0) | (change.before == nil ? 0 : Flag.sharesValue))
         items.appendVarint(UInt64(change.revision - firstRevision))
         if let before = change.before {
@@ -80,10 +80,12 @@ struct ChangeBlock: Sendable {
         }
     }
 
-    /// Copies the small values into the items, and frees unused capacity. It does nothing while a copy of the state,
-    /// such as a snapshot, has the block, since that keeps the values in memory.
-    mutating func pack() {
-        if isKnownUniquelyReferenced(&copies) { rewrite(from: 0) { $0.count <= Self.packedValueSize } }
+    /// Copies the small values into the items, and frees unused capacity.
+    /// - Returns: false while a copy of the state, such as a snapshot, has the block, and so keeps the values in memory.
+    mutating func pack() -> Bool {
+        guard isKnownUniquelyReferenced(&copies) else { return false }
+        rewrite(from: 0) { $0.count <= Self.packedValueSize }
+        return true
     }
 
     /// Releases the keys and values of the changes before an offset, which must not be read again.
@@ -97,7 +99,7 @@ struct ChangeBlock: Sendable {
         (items, values) = (ByteWriter(), [])
         items.bytes.reserveCapacity(old.values.reduce(old.items.count) { $0 + (isCopied($1) ? $1.count : 0) })
         for offset in starts.indices {
-            starts[offset] = UInt32(items.count)
+            starts[offset] = UInt16(items.count)
             guard offset >= first else { continue }
             let item: ArraySlice<UInt8> = old.item(at: offset)
             items.append(bytes: item)

@@ -24,6 +24,8 @@ struct ChangeLog: Sendable {
     static let runLength: Int = 4096
     /// Totals between checkpoints are computed again, which hashes less than this many bytes.
     private static let checkpointBytes: Int = 16 << 10
+    /// In changes. The blocks that a snapshot has delayed are packed at four times the usual rate.
+    private static let packInterval: Int = ChangeBlock.capacity / 4
     /// The bits of a place that ``KeyLife`` keeps. So many changes would take 200 GB even without values.
     private static let placeMask = Int(Int32.max)
 
@@ -96,9 +98,9 @@ struct ChangeLog: Sendable {
     }
 
     @inline(__always)
-    private mutating func update(_ place: Int, _ body: (inout ChangeBlock, Int) -> Void) {
+    private mutating func update<Result>(_ place: Int, _ body: (inout ChangeBlock, Int) -> Result) -> Result {
         let run: Int = run(of: place)
-        body(&runs[run].blocks[place % Self.runLength / ChangeBlock.capacity], place % ChangeBlock.capacity)
+        return body(&runs[run].blocks[place % Self.runLength / ChangeBlock.capacity], place % ChangeBlock.capacity)
     }
 
     // MARK: Changing
@@ -134,9 +136,8 @@ struct ChangeLog: Sendable {
     /// Packs the next block, unless it has one of the `recent` newest changes. Their replaced values may still be
     /// in the ``EventHistory``, so a copy would save nothing.
     mutating func pack(sparing recent: Int) {
-        guard packedEnd + ChangeBlock.capacity <= endIndex - recent else { return }
-        update(packedEnd) { block, _ in block.pack() }
-        packedEnd += ChangeBlock.capacity
+        guard endIndex % Self.packInterval == 0, packedEnd + ChangeBlock.capacity <= endIndex - recent else { return }
+        if update(packedEnd, { block, _ in block.pack() }) { packedEnd += ChangeBlock.capacity }
     }
 
     /// Drops the changes before a revision.
