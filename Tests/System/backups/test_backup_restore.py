@@ -6,7 +6,7 @@ import shutil
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from testbed.history import RELEASED
+from testbed.history import RELEASED, versions_with
 from testbed.support.backups import check, flip_bit, target
 from testbed.support.callers import api
 from testbed.support.commands import run
@@ -162,7 +162,7 @@ def test_a_backup_of_release_0_4_restores_with_and_without_its_contents(raftctl,
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("release", ["0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11"])
+@pytest.mark.parametrize("release", versions_with("repository.tar.xz"))
 def test_a_repository_of_a_release_restores(raftctl, spare, tmp_path, release):
     shutil.unpack_archive(RELEASED / release / "repository.tar.xz", tmp_path / "repo")
     assert raftctl.json("verify", "--repo", "repo")["ok"]

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 import pytest
 from testbed import manual
-from testbed.history import RELEASED, releases
+from testbed.history import RELEASED, versions_with
 from testbed.support.backups import files, flip_bit
 from testbed.support.callers import api
 from testbed.support.commands import output_of, read_some
@@ -100,9 +100,9 @@ def test_a_50_mb_conversation_and_lists_of_several_pages(raftctl):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("release", [RELEASED / each for each in releases()], ids=lambda path: path.name)
+@pytest.mark.parametrize("release", versions_with("data.tar.xz"))
 def test_a_backup_of_a_release_has_the_data_that_a_restore_gives(offline, member, release, tmp_path):
-    (file,) = [*release.glob("backup*"), *release.glob("repository*")]
+    (file,) = [*RELEASED.glob(f"{release}/backup*"), *RELEASED.glob(f"{release}/repository*")]
     source = restored = ["backup"]
     if file.name == "repository.tar.xz":
         shutil.unpack_archive(file, tmp_path / "backup")

@@ -10,9 +10,14 @@ DIRECTORIES = RELEASED / "directories"
 
 
 def releases() -> dict[str, str]:
-    """The commit of each release by its version, oldest first."""
-    files = sorted(RELEASED.glob("*/commit"), key=lambda file: [int(part) for part in file.parent.name.split(".")])
-    return {file.parent.name: file.read_text().strip() for file in files}
+    """The commit of each earlier release by its version, oldest first."""
+    return {version: (RELEASED / version / "commit").read_text().strip() for version in versions_with("commit")}
+
+
+def versions_with(file: str) -> list[str]:
+    """The versions that have this file in `RELEASED`, oldest first. The current one has data, but no commit yet."""
+    versions = (path.parent.name for path in RELEASED.glob(f"*/{file}"))
+    return sorted(versions, key=lambda version: [int(part) for part in version.split(".")])
 
 
 def released_programs(release: str) -> Programs:

@@ -13,15 +13,15 @@ import tarfile
 from pathlib import Path
 
 from testbed.client import Client
-from testbed.history import RELEASED, releases
+from testbed.history import RELEASED, versions_with
 from testbed.node import Node
 from testbed.polling import wait_started
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 
 JSON = {"Content-Type": "application/json"}
-COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at"}
-"""Members of which only the kind is compared: a later release may have other entries between those of clients."""
+COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at", "time", "age"}
+"""Members of which only the kind is compared: times, and numbers that depend on the entries between clients' writes."""
 ETCD_VARYING = {"cluster_id", "member_id", "raft_term"}
 """The same for etcd's API, whose revisions count only changes of keys and are compared exactly."""
 SNAPSHOT_ENTRIES = 64
@@ -38,7 +38,7 @@ def main() -> int:
         record(programs, folder, RELEASED / options.record)
         return conclude(folder, [])
     violations = []
-    for version in (RELEASED / each for each in releases()):
+    for version in (RELEASED / each for each in versions_with("data.tar.xz")):
         requests = json.loads((version / "requests.json").read_text())
         data = folder / version.name / "data"
         shutil.unpack_archive(version / "data.tar.xz", data)
