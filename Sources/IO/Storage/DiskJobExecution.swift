@@ -5,9 +5,11 @@ import Raft
 
 /// One list of operations under way.
 struct DiskJobExecution {
-    /// Zeros and the writes of a gentle job reach the device so many bytes at a time, so that a concurrent fsync of the log waits for one
+    /// The writes of a gentle job reach the device so many bytes at a time, so that a concurrent fsync of the log waits for one
     /// slice at most.
     static let gentleSliceSize = 256 << 10
+    /// The same for zeros, whose slices follow each other without a pause.
+    private static let zeroSliceSize: Int = 128 << 10
 
     var files: FileCache
     private let isGentle: Bool
@@ -69,7 +71,7 @@ struct DiskJobExecution {
     }
 
     private mutating func writeZeros(to path: String, at offset: UInt64, count: UInt64) throws(DiskFailure) {
-        let zeros = [UInt8](repeating: 0, count: min(Int(clamping: count), Self.gentleSliceSize))
+        let zeros = [UInt8](repeating: 0, count: min(Int(clamping: count), Self.zeroSliceSize))
         var done: UInt64 = 0
         while done < count {
             let (slice, offset) = (zeros.prefix(Int(clamping: count - done)), offset + done)

@@ -86,24 +86,3 @@ final class FileWriter: @unchecked Sendable {
     private static func excess(of offset: UInt64) -> Int { Int(offset % UInt64(blockSize)) }
     private static func gap(after offset: UInt64) -> Int { (blockSize - excess(of: offset)) % blockSize }
 }
-
-/// Aligned memory for direct writes. Unchecked: its executor uses it under a lock.
-final class BlockBuffer: @unchecked Sendable {
-    /// In bytes. Only the pages that were used take memory.
-    static let capacity: Int = 1 << 20
-
-    private let memory: UnsafeMutableRawBufferPointer = .allocate(byteCount: capacity, alignment: FileWriter.blockSize)
-
-    deinit { memory.deallocate() }
-
-    /// - Returns: the three parts in a row, valid until the next call.
-    func fill(_ first: [UInt8], _ second: ArraySlice<UInt8>, zeros: Int) -> UnsafeRawBufferPointer {
-        let end: Int = first.count + second.count
-        memory.copyBytes(from: first)
-        second.withUnsafeBytes {
-            UnsafeMutableRawBufferPointer(rebasing: memory[first.count..<end]).copyMemory(from: $0)
-        }
-        memory[end..<end + zeros].initializeMemory(as: UInt8.self, repeating: 0)
-        return UnsafeRawBufferPointer(rebasing: memory[..<(end + zeros)])
-    }
-}

@@ -1,6 +1,7 @@
 """Compacted logs, and what becomes of a cluster that lost its majority."""
 
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -63,6 +64,14 @@ def test_the_log_and_snapshots_stay_out_of_the_page_cache(new_cluster, tmp_path)
     large = [path for path in tmp_path.rglob("*") if path.is_file() and path.stat().st_size > 4 << 20]
     assert {path.parent.name for path in large} == {"raft_log", "data"}
     assert not [path for path in large if is_cached(path)]
+
+
+@pytest.mark.skipif(not Path("/sys/kernel/mm/transparent_hugepage").exists(), reason="the kernel has no huge pages")
+def test_direct_writes_ask_for_one_huge_page(new_cluster):
+    cluster = new_cluster(count=1)
+    cluster.start()
+    mappings = Path(f"/proc/{cluster.nodes[0].process.pid}/smaps").read_text().split("\nSize:")[1:]
+    assert [int(each.split()[0]) for each in mappings if re.search(r"VmFlags:.* hg", each)] == [2048]
 
 
 @pytest.mark.smoke
