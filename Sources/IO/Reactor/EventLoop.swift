@@ -28,7 +28,8 @@ public final class EventLoop {
     /// The end of the slice for long work, in monotonic nanoseconds; `nil` outside of it.
     var longWorkEnd: UInt64?
     var inputSlice: TimeSlice = TimeSlice()
-    var outputSlice: TimeSlice = TimeSlice()
+    /// Longer than the slices that produce output. Otherwise a response often waits behind thousands of watchers.
+    var outputSlice: TimeSlice = TimeSlice(milliseconds: 5)
     var meter: TurnMeter = TurnMeter()
     /// The number of the current turn.
     var turn: UInt64 = 0
