@@ -20,7 +20,7 @@ from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 
 JSON = {"Content-Type": "application/json"}
-COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at", "time", "age"}
+COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at", "age"}
 """Members of which only the kind is compared: times, and numbers that depend on the entries between clients' writes."""
 ETCD_VARYING = {"cluster_id", "member_id", "raft_term"}
 """The same for etcd's API, whose revisions count only changes of keys and are compared exactly."""
