@@ -146,6 +146,19 @@ import Testing
                 """#)
     }
 
+    @Test(arguments: 1...3 as ClosedRange<UInt64>) func aBacklogIsEncodedWithLinearCopying(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        var text: [UInt8] = []
+        var copiedBytes = 0
+        for revision in 1...500 as ClosedRange<UInt64> {
+            let value = [UInt8](repeating: 0x76, count: Int.random(in: 0...2000, using: &random))
+            let (count, capacity) = (text.count, text.capacity)
+            Watch.append(FeedEvent(position: position(revision, 0), .key([0x6B], .put(value: value))), to: &text)
+            if text.capacity != capacity { copiedBytes += count }
+        }
+        #expect(copiedBytes <= 3 * text.count, "seed \(seed)")
+    }
+
     // MARK: Progress through a history
 
     /// All that a watch says until nothing is left.

@@ -19,7 +19,8 @@ public enum ServerSentEvents {
     public static func append(
         _ name: String, id: EventPosition?, idSuffix: String = "", data: [UInt8], to text: inout [UInt8]
     ) {
-        text.reserveCapacity(text.count + data.count + 64)
+        // A reservation is exact, so one for each event would copy all earlier events.
+        if text.isEmpty { text.reserveCapacity(data.count + 64) }
         text.append(contentsOf: "event: \(name)\n".utf8)
         if let id { text.append(contentsOf: "id: \(id)\(idSuffix)\n".utf8) }
         text.append(contentsOf: "data: ".utf8)
