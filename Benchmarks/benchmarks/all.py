@@ -1,7 +1,7 @@
 """Usage: scripts/measure all [PART...]
 
 Measures the figures of docs/PERFORMANCE.md, replaces their records in docs/benchmarks, and redraws the chart. Needs
-root and a quiet machine, and takes about 40 minutes on two cores. RAFTD_BIN_DIR, if it is set, must have the result of
+root and a quiet machine, and takes about 50 minutes on two cores. RAFTD_BIN_DIR, if it is set, must have the result of
 scripts/build for this commit. Exit status 1 if a part failed or missed a goal; the other parts still run.
 """
 
