@@ -11,12 +11,10 @@ public enum Base64 {
         // Safe: the bytes are copied within the closure.
         let bytes = unsafe data.withUnsafeBytes { unsafe [UInt8]($0) }
         // Foundation also accepts surplus padding, as in `====`, and unused bits that are set, as in `QR==`.
-        let utf8 = text.utf8
-        let digits = utf8.span
-        guard digits.count == (bytes.count + 2) / 3 * 4 else { return nil }
+        guard text.utf8.count == (bytes.count + 2) / 3 * 4 else { return nil }
         switch bytes.count % 3 {
-        case 1: return "AQgw".utf8.contains(digits[digits.count - 3]) ? bytes : nil
-        case 2: return "AEIMQUYcgkosw048".utf8.contains(digits[digits.count - 2]) ? bytes : nil
+        case 1: return "AQgw".utf8.contains(text.withUTF8Span { $0[$0.count - 3] }) ? bytes : nil
+        case 2: return "AEIMQUYcgkosw048".utf8.contains(text.withUTF8Span { $0[$0.count - 2] }) ? bytes : nil
         default: return bytes
         }
     }

@@ -64,8 +64,7 @@
 
     @inlinable @inline(__always)
     public mutating func append(utf8 text: String) {
-        let utf8 = text.utf8
-        append(utf8.span)
+        text.withUTF8Span { append($0) }
     }
 
     /// Appends the shortest LEB128 encoding of `value`.

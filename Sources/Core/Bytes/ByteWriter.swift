@@ -85,8 +85,7 @@ public struct ByteWriter: Sendable {
     /// Appends the count of UTF-8 bytes as a varint, then the UTF-8.
     @inlinable
     public mutating func appendLengthPrefixed(_ text: String) {
-        let utf8 = text.utf8
-        appendLengthPrefixed(utf8.span)
+        text.withUTF8Span { appendLengthPrefixed($0) }
     }
 
     /// Replaces the bytes from `offset` on by `value`, little-endian: for a length or checksum known only later.

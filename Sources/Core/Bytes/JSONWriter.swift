@@ -71,7 +71,7 @@ public struct JSONWriter: Sendable {
     public mutating func key(_ key: String) {
         invariant(innermost == .object, "the key \(key) stands outside an object")
         invariant(state != .afterKey, "the key \(key) follows a key without a value")
-        appendQuoted(key.utf8.span, afterComma: state == .afterValue, beforeColon: true)
+        key.withUTF8Span { appendQuoted($0, afterComma: state == .afterValue, beforeColon: true) }
         state = .afterKey
     }
 
@@ -106,7 +106,7 @@ public struct JSONWriter: Sendable {
     /// Writes a string.
     public mutating func value(_ text: String) {
         beforeValue()
-        appendQuoted(text.utf8.span)
+        text.withUTF8Span { appendQuoted($0) }
     }
 
     /// Writes bytes of UTF-8 as a string.

@@ -37,19 +37,17 @@ extension String {
     /// The same as `utf8.allSatisfy`, whose iterator takes ten times as long.
     @inline(__always)
     func allBytes(satisfy isAllowed: (UInt8) -> Bool) -> Bool {
-        let utf8: String.UTF8View = utf8
-        let bytes: Span<UInt8> = utf8.span
-        for offset in bytes.indices where !isAllowed(bytes[offset]) { return false }
-        return true
+        withUTF8Span { bytes in
+            for offset in bytes.indices where !isAllowed(bytes[offset]) { return false }
+            return true
+        }
     }
 }
 
 extension [UInt8] {
     /// True if the bytes in `range` are exactly `text`.
     func equals(_ text: String, in range: Range<Int>) -> Bool {
-        let utf8 = text.utf8
-        guard range.count == utf8.count else { return false }
-        return span.extracting(range).equals(utf8.span)
+        range.count == text.utf8.count && text.withUTF8Span { span.extracting(range).equals($0) }
     }
 
     /// True if the bytes in `range` are `text`, ignoring ASCII case.
@@ -60,8 +58,7 @@ extension [UInt8] {
     }
 
     private func equalsIgnoringCase(_ text: String, from start: Int) -> Bool {
-        let utf8 = text.utf8
-        return span.extracting(start..<start + utf8.count).equals(utf8.span) { $0.lowercased }
+        text.withUTF8Span { utf8 in span.extracting(start..<start + utf8.count).equals(utf8) { $0.lowercased } }
     }
 
     /// Appends `input[range]` in one copy.

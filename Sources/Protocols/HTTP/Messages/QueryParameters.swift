@@ -98,9 +98,8 @@ public struct QueryParameters: Sendable {
 
     /// As ``first(_:)``, without a copy. It keeps the head of the request in memory.
     public func firstSlice(_ name: String) -> ArraySlice<UInt8>? {
-        let utf8 = name.utf8
-        for place in places where place.name.count == utf8.count {
-            guard text.span.extracting(place.name).equals(utf8.span) else { continue }
+        for place in places where place.name.count == name.utf8.count {
+            guard name.withUTF8Span({ text.span.extracting(place.name).equals($0) }) else { continue }
             return slice(place.value)
         }
         return nil
