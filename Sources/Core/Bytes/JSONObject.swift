@@ -97,8 +97,7 @@ extension String {
         guard utf8.count == other.utf8.count else { return false }
         // ASCII has no other normal form, and `==` compares short strings as two words.
         if utf8.count < 16, isASCII, other.isASCII { return self == other }
-        let (left, right) = (utf8, other.utf8)
-        return left.span.equals(right.span)
+        return withUTF8Span { left in other.withUTF8Span { left.equals($0) } }
     }
 
     private var isASCII: Bool { utf16.count == utf8.count }

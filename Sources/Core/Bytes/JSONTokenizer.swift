@@ -108,10 +108,14 @@ public struct JSONTokenizer {
 
     /// Passes over `word` if it is next.
     mutating func consume(word: String) -> Bool {
-        let text = word.utf8
-        guard bytes.span.extracting(position...).extracting(first: text.count).equals(text.span) else { return false }
-        position += text.count
+        guard isNext(word) else { return false }
+        position += word.utf8.count
         return true
+    }
+
+    private func isNext(_ word: String) -> Bool {
+        let next: Span<UInt8> = bytes.span.extracting(position...).extracting(first: word.utf8.count)
+        return word.withUTF8Span { next.equals($0) }
     }
 
     // MARK: - Strings

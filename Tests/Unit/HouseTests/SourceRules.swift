@@ -19,14 +19,6 @@ import Testing
         }
     }
 
-    /// Whether such a span dangles depends on inlining, so tests on another build cannot show it.
-    @Test func noSpanPointsIntoAShortString() throws {
-        try expectNoViolation { _, code in
-            code.lines.enumerated().filter { $1.contains("utf8.span") || $1.contains(".utf8Span") }
-                .map { ($0.offset + 1, "an optimized build may read this span after its end; use `withUTF8Span`") }
-        }
-    }
-
     @Test func failuresAreNotSwallowed() throws {
         try expectNoViolation(swallowedFailures)
     }

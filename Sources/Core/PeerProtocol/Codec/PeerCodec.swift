@@ -82,17 +82,15 @@ public enum PeerCodec {
     // MARK: The envelope
 
     private static func append(_ header: PeerHeader, kind: UInt8, to writer: inout ByteWriter) {
-        let nodeID = header.sender.nodeID.utf8
-        invariant(1...Member.maximumNodeIDSize ~= nodeID.count, "a node ID must have 1 to 255 bytes")
-        // Swift 6.2 crashes if a closure takes the span of a view that it captures.
-        let nodeIDBytes = nodeID.span
+        let nodeID: String = header.sender.nodeID
+        invariant(1...Member.maximumNodeIDSize ~= nodeID.utf8.count, "a node ID must have 1 to 255 bytes")
         writer.bytes.append(atMost: maximumMetadataSize) { output in
             output.append(magic.span)
             output.append(protocolVersion)
             output.append(kind)
             output.append(header.clusterID)
             output.append(header.sender.instance)
-            output.appendLengthPrefixed(nodeIDBytes)
+            nodeID.withUTF8Span { output.appendLengthPrefixed($0) }
             output.append(header.recipient)
             output.append(word: header.term)
         }

@@ -47,7 +47,9 @@ extension String {
 extension [UInt8] {
     /// True if the bytes in `range` are exactly `text`.
     func equals(_ text: String, in range: Range<Int>) -> Bool {
-        range.count == text.utf8.count && text.withUTF8Span { span.extracting(range).equals($0) }
+        guard range.count == text.utf8.count else { return false }
+        let bytes: Span<UInt8> = span.extracting(range)
+        return text.withUTF8Span { bytes.equals($0) }
     }
 
     /// True if the bytes in `range` are `text`, ignoring ASCII case.
@@ -58,7 +60,8 @@ extension [UInt8] {
     }
 
     private func equalsIgnoringCase(_ text: String, from start: Int) -> Bool {
-        text.withUTF8Span { utf8 in span.extracting(start..<start + utf8.count).equals(utf8) { $0.lowercased } }
+        let bytes: Span<UInt8> = span.extracting(start..<start + text.utf8.count)
+        return text.withUTF8Span { utf8 in bytes.equals(utf8) { $0.lowercased } }
     }
 
     /// Appends `input[range]` in one copy.

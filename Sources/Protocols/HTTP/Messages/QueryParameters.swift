@@ -99,7 +99,8 @@ public struct QueryParameters: Sendable {
     /// As ``first(_:)``, without a copy. It keeps the head of the request in memory.
     public func firstSlice(_ name: String) -> ArraySlice<UInt8>? {
         for place in places where place.name.count == name.utf8.count {
-            guard name.withUTF8Span({ text.span.extracting(place.name).equals($0) }) else { continue }
+            let bytes: Span<UInt8> = text.span.extracting(place.name)
+            guard name.withUTF8Span({ bytes.equals($0) }) else { continue }
             return slice(place.value)
         }
         return nil
