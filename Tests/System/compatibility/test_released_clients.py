@@ -3,6 +3,7 @@ documented behaviour with the current ones. The release's client-tests.toml list
 
 import shutil
 import warnings
+from itertools import product
 from pathlib import Path
 from uuid import uuid4
 
@@ -18,6 +19,8 @@ RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "client.test.js"], "own": ["test_feed.py"]}
 GROUPS = {"agent_sdks/test_file_applications.py": "applications", "copying/test_manual.py": "benchmarks"}
+MOVED_MODULES = {"_attempts": "_core.failover", "_keys": "_kv.keys", "_sse": "_http.sse", "_survey": "_core.survey"}
+"""The private modules that the release's fixtures use, with their current names."""
 NIGHTLY = pytest.mark.nightly(job="upgrades")
 CASES = [
     *(pytest.param(each, files, id=f"short-{each}", marks=pytest.mark.extended) for each, files in SHORT.items()),
@@ -37,6 +40,8 @@ def prepare(release, clients, folder):
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)
             shutil.copytree(REPOSITORY / path, checkout / path)
+        for file, (old, new) in product(checkout.glob("clients/python/tests/**/*.py"), MOVED_MODULES.items()):
+            file.write_text(file.read_text().replace(f"raftd.{old}", f"raftd.{new}"))
         # Its automatic fixtures patch private names.
         (checkout / "clients/python/tests/langgraph_saver/conftest.py").unlink()
     return checkout

@@ -55,26 +55,20 @@ def test_only_calls_that_require_a_leader_end_without_one(cluster, connect):
 
 
 @pytest.mark.debian("etcd-client")
-def test_a_founder_that_is_lost_before_it_tells_its_release_is_named(new_cluster, connect):
+def test_a_cluster_serves_without_a_founder_that_never_reported_its_release(new_cluster, connect):
     """It dies before the first election."""
     cluster = new_cluster("--election-timeout-min=6000", "--election-timeout-max=7000")
     lost, node, other = cluster.nodes
     for each in cluster.nodes:
         each.start()
-    # The cluster does not wait for the release of a founder that its first leader has never met.
     for each in (node, other):
         wait_status(each, "to meet it", lambda status: f"{lost.node_id} reachable" in (status["not_ready"] or ""))
     lost.kill()
     cluster.wait_ready([node, other])
-    channel, put = connect(node), request(b"key", b"value")
-    assert node.get("/health").status == 503
-    assert lost.node_id in output_of(*etcdctl(node), "endpoint", "status")
-    code, reason = channel.ask(PUT, put, grpc_timeout="4S")
-    assert code == 14 and lost.node_id in reason
+    assert node.get("/health").status == 200
+    assert connect(node).ask(PUT, request(b"key", b"value")) == OK
     cluster.start([lost])
-    eventually("health", lambda: node.get("/health").status == 200)
-    lost.kill()
-    assert channel.ask(PUT, put) == OK
+    assert output_of(*etcdctl(lost), "get", "key") == "key\nvalue\n"
 
 
 def test_a_request_that_cannot_be_taken_ends_only_its_call(node, connect):

@@ -2,6 +2,7 @@
 
 The scripts run in a copy of the repository, with stand-ins for the compiler and the package managers."""
 
+import json
 import os
 import re
 import shutil
@@ -16,8 +17,8 @@ from testbed.small_disk import SmallDisk
 from testbed.support.commands import output_of, run
 
 TOOLS = """
-    bash cat curl dirname env flock git grep head id mkdir mv nproc paste pkg-config readelf readlink realpath rm
-    sed setpriv sha256sum sort stat true uname
+    bash cat curl dirname env find flock git grep head id mkdir mv nproc paste pkg-config readelf readlink realpath rm
+    sed setpriv sha256sum sort stat true uname uniq xargs
 """
 BUILT = "error: the build has started"
 LIBRARIES = {"libuv": "1.48.0", "openssl": "3.0.13", "libnghttp2": "1.59.0", "libisal": "2.31", "libutf8proc": "3"}
@@ -47,7 +48,8 @@ class Machine:
             (folder / "bin" / name).symlink_to(shutil.which(name))
         python = f'exec {sys.executable} "$@"'
         self.change(LIBRARIES | {"swift": swift(), "python3": python, "id": "echo 0"})
-        self.change({"swiftc": """echo '"runtimeResourcePath": "/usr/lib/swift"'"""})
+        paths = {"runtimeResourcePath": "/usr/lib/swift", "runtimeLibraryPaths": []}
+        self.change({"swiftc": f"echo '{json.dumps({'paths': paths}, indent=2)}'"})
         self.change({"header": "nghttp2_option_set_max_continuations nghttp2_option_set_stream_reset_rate_limit"})
         self.change({"../clone/.venv/bin/python": f"PYTHONPATH={self.clone}/Tests/Testbed {python}"})
         (self.clone / ".venv/installed").write_text(output_of("sha256sum", self.clone / "pyproject.toml"))

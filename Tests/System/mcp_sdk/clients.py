@@ -101,8 +101,9 @@ def data_folder() -> str:
     return folder
 
 
-def over_stdio(mode: str, raftd: str, *flags: str, **more: object) -> Client:
-    server = StdioServerParameters(command=raftd, args=["--session-db-path", data_folder(), *STEADY_FLAGS, *flags])
+def over_stdio(mode: str, raftd: str, *flags: str, folder: str = "", **more: object) -> Client:
+    arguments = ["--session-db-path", folder or data_folder(), *STEADY_FLAGS, *flags]
+    server = StdioServerParameters(command=raftd, args=arguments)
     return Client(server, mode=mode, cache=None, read_timeout_seconds=READ_SECONDS, **more)
 
 

@@ -28,7 +28,7 @@ async def test_calls_without_a_session_go_to_the_log_of_the_process(world: World
 async def test_what_was_acknowledged_is_there_after_the_process(world: World) -> None:
     folder = data_folder()
     for count in range(3):
-        async with over_stdio("auto", world.raftd, "--session-db-path", folder) as client:
+        async with over_stdio("auto", world.raftd, folder=folder) as client:
             # A session begins with its first entry.
             if count:
                 assert len((await call(client, "list_session_snapshots", session="s"))["entries"]) == count

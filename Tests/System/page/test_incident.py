@@ -118,6 +118,8 @@ def test_a_late_visitor_sees_the_incident(
             expect(writes.locator(".legend li").filter(has_text="node4")).to_have_text(re.compile(r"node4 [\d.]+$"))
         if is_secure:
             world.allow_status(401)
+            # The page asks once for the queues, which this token may not read.
+            world.allow_status(403)
         assert not world.complaints
 
 

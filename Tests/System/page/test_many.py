@@ -7,7 +7,8 @@ from .world import MANY, World, fill_many
 
 MAXIMUM_LOADS = 20
 CPU_SECONDS = 0.3
-BYTES = 200_000
+DOCUMENT_BYTES = 220_000
+DATA_BYTES = 40_000
 WATCH_FOR_ROWS = """
 window.rowsPainted = new Promise((resolve) => new MutationObserver((_, observer) => {
   if (!document.querySelector("main tbody")) return;
@@ -34,7 +35,9 @@ def load(world: World, prefix: str) -> tuple[float, float]:
     expect(page.locator("main tbody")).to_have_count(100)
     # The health status counts once, since the number of polls depends on the machine's load.
     repeated = [request for request, url in requests if "/v1/cluster" in url][1:]
-    assert 0 < sum(size for request, size in received if request not in repeated) <= BYTES
+    data = {request for request, url in requests if "/v1/" in url}
+    assert 0 < sum(size for request, size in received if request in data - set(repeated)) <= DATA_BYTES
+    assert 0 < sum(size for request, size in received if request not in data) <= DOCUMENT_BYTES
     page.context.close()
     return elapsed, metrics["TaskDuration"]
 

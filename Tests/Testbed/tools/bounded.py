@@ -117,11 +117,11 @@ def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
 
 
 def have_snapshots(cluster: Cluster, scale: Scale) -> bool:
-    """A snapshot is due once the log after the last one is larger than both that snapshot and a round."""
+    """A snapshot is due once the log after the last one is larger than both twice that snapshot and a round."""
     return all(
         (status := node.status())
         and (status["commit_index"] - status["snapshot_index"]) * scale.value_bytes
-        <= max(scale.round_bytes, node.disk_bytes("data"))
+        <= max(scale.round_bytes, 2 * node.disk_bytes("data"))
         for node in cluster.nodes
     )
 

@@ -155,4 +155,6 @@ class SecureMigration(Migration):
 
     def _block(self, marker):
         blocks = [block for block in BLOCKS if marker in block]
-        return re.sub("/etc/kubernetes/pki/etcd|/etc/raftd", str(self.folder), blocks[-1])
+        # The page gives this flag of step 1 in its text.
+        block = blocks[-1].replace("--dry-run", "--dry-run --authentication on")
+        return re.sub("/etc/kubernetes/pki/etcd|/etc/raftd", str(self.folder), block)
