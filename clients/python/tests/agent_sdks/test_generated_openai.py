@@ -43,14 +43,19 @@ class StopAfterText(Trial):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("wrapper", [None, "encrypted", "compacting"])
-def test_partial_text_is_kept_after_a_filtered_handoff(node, seed, wrapper):
+@pytest.mark.parametrize("has_guarded_pause", [False, True])
+def test_partial_text_is_kept_after_a_filtered_handoff(node, seed, wrapper, has_guarded_pause):
     """The history then ends with a message of the model, as if the run had ended."""
 
     def is_suitable(chat):
         plan = chat.plan
         if chat.wrapper != wrapper or plan.ending != "filtered" or not plan.turns[-1].messages:
             return False
-        return plan.successor.turns[0].messages and plan.successor.turns[0].delivery != "whole"
+        turn = plan.successor.turns[0]
+        guards_a_tool = plan.successor.is_guarded and plan.successor.ending == "tool"
+        if has_guarded_pause != (guards_a_tool and any(call.needs_approval for call in turn.calls)):
+            return False
+        return turn.messages and turn.delivery != "whole"
 
     async def main():
         agent = next(each for each in count(seed) if is_suitable(OpenAIChat(each, World(), None)))

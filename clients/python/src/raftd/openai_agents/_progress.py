@@ -62,4 +62,5 @@ async def ends_within_a_run(store: Store) -> bool:
         return False
     (epoch, index), position = record["position"], await store.position()
     is_stored = position == [epoch, index + len(record["items"])]
-    return bool(record["progress"]["status"] == "running" if is_stored else position == [epoch, index])
+    # The SDK stores no item of a paused turn if an output guardrail may have to check a tool's result.
+    return bool(record["progress"]["status"] in ("running", "paused") if is_stored else position == [epoch, index])
