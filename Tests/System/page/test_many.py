@@ -35,9 +35,9 @@ def load(world: World, prefix: str) -> tuple[float, float]:
     expect(page.locator("main tbody")).to_have_count(100)
     # The health status counts once, since the number of polls depends on the machine's load.
     repeated = [request for request, url in requests if "/v1/cluster" in url][1:]
-    data = {request for request, url in requests if "/v1/" in url}
-    assert 0 < sum(size for request, size in received if request in data - set(repeated)) <= DATA_BYTES
-    assert 0 < sum(size for request, size in received if request not in data) <= DOCUMENT_BYTES
+    document = [request for request, url in requests if "/ui" in url]
+    assert 0 < sum(size for request, size in received if request in document) <= DOCUMENT_BYTES
+    assert 0 < sum(size for request, size in received if request not in document + repeated) <= DATA_BYTES
     page.context.close()
     return elapsed, metrics["TaskDuration"]
 
