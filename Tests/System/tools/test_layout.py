@@ -47,6 +47,12 @@ def test_every_test_file_is_in_a_tier():
     assert outside(files("Tests/*.swift"), re.findall(r'path: "(.+?)"', manifest)) == []
 
 
+def test_the_build_of_the_image_sees_every_target():
+    included = re.findall(r"(?m)^!(.+)", (REPOSITORY / ".dockerignore").read_text())
+    targets = re.findall(r'path: "(.+?)"', (REPOSITORY / "Package.swift").read_text())
+    assert outside([REPOSITORY / path for path in targets], included) == []
+
+
 def test_every_linter_is_in_a_tier():
     script = (REPOSITORY / "scripts/check").read_text()
     parts = set(" | ".join(re.findall(r"(?m)^ {8}([a-z][a-z |-]*)\)", script)).split(" | "))
