@@ -32,7 +32,7 @@ struct LogReading {
     var progress: String { "reading the log, \(image.percent) % done" }
 
     /// Runs the loop until everything is read.
-    /// - Throws: exit 65 for damaged data, 1 for a disk failure.
+    /// - Throws: exit 65 for damaged data, 1 for a disk failure or a directory that was replaced meanwhile.
     func run(_ logger: Logger, _ notifier: ServiceNotifier?) throws(StartFailure) -> ReplicaStart {
         let startedAt = loop.nowNanoseconds
         let (identity, format, image) = (directory.identity, directory.format, image)
@@ -58,6 +58,10 @@ struct LogReading {
             loop.stop()
         }
         while read == nil { loop.run() }
+        // Files from two directories look damaged or incomplete, and must not be repaired.
+        guard !directory.root.isDetached(from: directory.path) else {
+            throw StartFailure(DataDirectory.detachment(of: directory.path, nodeID: identity.nodeID))
+        }
         let start = try read!.mapError { $0.startFailure(in: directory.path) }.get()
         try DiskFailure.atStart { () throws(DiskFailure) in
             _ = try DiskExecutor(directory: directory.path, keepsFilesOpen: false).perform(start.repairs).get()

@@ -129,11 +129,7 @@ extension ReplicaDriver {
 
     /// Ends the process, which would write to one directory and read from another.
     func stopWithoutDirectory() {
-        stopAtOnce(
-            """
-            \(disk.image.directory) was removed, moved or mounted over. The node stops: start it again once its volume \
-            is mounted. If its data is lost, run raftctl replace \(replica.identity.nodeID) first
-            """)
+        stopAtOnce(DataDirectory.detachment(of: disk.image.directory, nodeID: replica.identity.nodeID))
     }
 
     /// Logs a slow sync, which delays all writes.

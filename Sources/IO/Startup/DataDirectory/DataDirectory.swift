@@ -93,6 +93,14 @@ public final class DataDirectory {
         throw StartFailure("the recovery of \(path) was interrupted: run the same raftd recover again")
     }
 
+    /// The reason to stop when `path` no longer leads to the directory that was opened.
+    public static func detachment(of path: String, nodeID: String) -> String {
+        """
+        \(path) was removed, moved or mounted over. The node stops: start it again once its volume is mounted. If its \
+        data is lost, run raftctl replace \(nodeID) first
+        """
+    }
+
     /// The node id, and the id of this directory's instance of the node.
     public var identity: Identity { Identity(nodeID: format.nodeID, instance: format.instance) }
 
