@@ -49,6 +49,8 @@ public struct Placement: Sendable {
 
     /// A nearer voter has at most half the round trip, and saves at least this.
     private static let leastGainMicroseconds: UInt32 = 10_000
+    /// The time after congestion in which the leader's round trip may still be one that was measured behind a queue.
+    private static let settlingMilliseconds: UInt64 = 5_000
     /// The time between two attempts to hand over for space.
     private static let spaceRetryMilliseconds: UInt64 = 5_000
     /// The time for which another voter must have reached more voters, and that between two attempts for this reason.
@@ -109,8 +111,9 @@ public struct Placement: Sendable {
                 && Self.advantage(of: voter.condition, over: own).map { $0 != .distance || !isPinned } ?? false
         }
         betterSince = Dictionary(uniqueKeysWithValues: better.map { ($0.number, betterSince[$0.number] ?? now) })
+        if own.isCongested { holdEnd = max(holdEnd, now.advanced(byMilliseconds: Self.settlingMilliseconds)) }
         // A better voter that is not ready is worth waiting for, since the hold follows.
-        guard now >= max(holdEnd, pauseEnd), !own.isCongested, let best = Self.best(of: better), best.isReady,
+        guard now >= max(holdEnd, pauseEnd), let best = Self.best(of: better), best.isReady,
             now.milliseconds(since: betterSince[best.number] ?? now) >= settings.patienceMilliseconds,
             let reason = Self.advantage(of: best.condition, over: own)
         else { return nil }

@@ -123,6 +123,20 @@ import Tiers
             moves(Self.condition(milliseconds: own)) { _ in [Self.condition(milliseconds: other)] }.isEmpty != doesMove)
     }
 
+    /// The round trip of 300 ms was measured behind a queue. The first sample after it arrives `delay` seconds late.
+    @Test(arguments: 1...4 as ClosedRange<UInt64>, [1, 80] as [UInt32])
+    func aMoveAfterCongestionWaitsForANewSample(delay: UInt64, milliseconds: UInt32) {
+        var placement = Placement(PlacementSettings())
+        let voters = [Placement.Voter(number: 2, condition: Self.condition(), isReady: true)]
+        let moves = (0...60 as ClosedRange<UInt64>).filter { second in
+            var own = Self.condition(milliseconds: second <= 40 + delay ? 300 : milliseconds)
+            own.isCongested = second <= 40
+            let now = Instant.zero.advanced(byMilliseconds: second * 1000)
+            return placement.takeMove(of: own, needsSpace: false, in: 2, to: voters, quorum: 2, now: now) != nil
+        }
+        #expect(moves == (milliseconds == 1 ? [] : [45]))
+    }
+
     @Test func aVoterThatReachesNoMajorityIsNoSuccessor() {
         var cutOff = Self.condition(priority: 9)
         cutOff.quorumRoundTripMicroseconds = nil
