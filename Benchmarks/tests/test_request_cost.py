@@ -13,7 +13,9 @@ from benchmarks.instructions.record import ALLOCATIONS, RECORD
 from testbed.programs import find_simulator
 from testbed.support.commands import output_of
 
-pytestmark = [pytest.mark.debian("valgrind"), pytest.mark.ci]
+# A count takes minutes of CPU time, and shares the cores with the other tests of its tier.
+HANG_SECONDS = 1800
+pytestmark = [pytest.mark.debian("valgrind"), pytest.mark.ci, pytest.mark.timeout(HANG_SECONDS)]
 TOLERANCE = 0.03
 VALUE = "x" * 256
 
@@ -47,7 +49,7 @@ def count(folder, batch):
     batches = ["batch"] * (REQUESTS // len(batch)) if batch else []
     options = ["--tool=callgrind", "--callgrind-out-file=counts", "--toggle-collect=*countedByCallgrind*"]
     command = ["valgrind", "--quiet", *options, find_simulator(), "requests", "setup", *batches]
-    output_of("env", "SWIFT_DETERMINISTIC_HASHING=1", *command, cwd=folder, seconds=600)
+    output_of("env", "SWIFT_DETERMINISTIC_HASHING=1", *command, cwd=folder, seconds=HANG_SECONDS)
     return callgrind.parse((folder / "counts").read_text().splitlines())
 
 
