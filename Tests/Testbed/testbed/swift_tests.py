@@ -11,13 +11,16 @@ from .builds import PLAIN, Build
 from .programs import REPOSITORY
 
 HANG_SECONDS = 3600
+EXTENDED_HANG_SECONDS = 3 * 3600
+"""The extended tier can need more than an hour on two cores that it shares."""
 STARTED, PASSED, SKIPPED, FAILED = "◇", "✔", "➜", "✘"
 PROBLEM = re.compile(r"Fatal error|^(error|warning: No matching|timeout)|^\*\*\* ")
 
 
 def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
     """True if tests ran and none failed. `filters` are options, and select from all tiers."""
-    command = ["timeout", "--foreground", "--verbose", str(HANG_SECONDS), "swift", "test", *build.options, *filters]
+    seconds = EXTENDED_HANG_SECONDS if tier == "extended" else HANG_SECONDS
+    command = ["timeout", "--foreground", "--verbose", str(seconds), "swift", "test", *build.options, *filters]
     command += ["--skip-build", "--xunit-output", report]
     variables = os.environ | {"NO_COLOR": "1", "RAFTD_TEST_TIER": "extended" if filters else tier}
     if build is not PLAIN:
