@@ -74,13 +74,15 @@ def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client
 
     for thread in map(str, range(15)):
         turn(old_saver, "first", on(thread))
+        new_saver = RaftdSaver(client)
         with ThreadPoolExecutor(3) as pool:
             pool.submit(migrate, random.uniform(0, 0.3))
-            workers = [pool.submit(work, *each, thread) for each in [(old_saver, "old"), (RaftdSaver(client), "new")]]
+            workers = [pool.submit(work, *each, thread) for each in [(old_saver, "old"), (new_saver, "new")]]
+        # Each turn of the new worker that overlaps one of the old worker may get a Conflict. This one overlaps none.
+        turn(new_saver, "last", on(thread))
         (saver := RaftdSaver(client)).migrate()
         lines = {line for saved in saver.list(on(thread)) for line in saved.checkpoint["channel_values"].get("log", ())}
-        assert {"first", *workers[0].result(), *workers[1].result()} <= lines
-        assert workers[1].result(), "the new worker continues"
+        assert {"first", "last", *workers[0].result(), *workers[1].result()} <= lines
 
 
 def test_a_cluster_with_tokens_gets_logs_and_a_token_for_keys_still_reads_and_deletes(closed):
