@@ -58,7 +58,13 @@ def write_conversations(cluster: Cluster, megabytes: int) -> ForkedConversations
     if megabytes:
         conversations.write(cluster.wait_leader())
         cluster.wait_caught_up()
+        # A stopping node finishes its snapshot. On a shared disk, three large ones can outlast the shutdown's deadline.
+        cluster.wait_for("the snapshots to end", lambda: not any(map(is_writing_snapshot, cluster.nodes)), HANG_SECONDS)
     return conversations
+
+
+def is_writing_snapshot(node: Node) -> bool:
+    return (node.directory / "data/writing").exists()
 
 
 def put_heap(node: Node) -> Answer:
