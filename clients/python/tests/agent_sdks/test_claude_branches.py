@@ -82,7 +82,9 @@ async def check_drawn_runs(client, seed):
 
 @pytest.mark.ci
 async def test_the_sdk_reads_each_entry_that_was_accepted(client, seed):
-    assert sum([await check_drawn_runs(client, seed + each) for each in range(int(os.environ.get("RAFTD_SEEDS", 30)))])
+    # Fewer draws may have no conflict.
+    draws = max(30, int(os.environ.get("RAFTD_SEEDS", 0)))
+    assert sum([await check_drawn_runs(client, seed + each) for each in range(draws)])
 
 
 async def test_two_runs_in_one_task_conflict_until_the_loser_loads_again(client):
