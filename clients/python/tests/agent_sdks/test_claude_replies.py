@@ -9,6 +9,7 @@ from uuid import uuid4
 
 import claude_agent_sdk as claude
 import pytest
+from claude_agent_sdk._internal.transport.subprocess_cli import SubprocessCLITransport
 from generated_replies import FOLLOW_UP, GREETING, QUESTION, World, texts_of
 from guide import REPOSITORY, framework_example, queue_rules, working
 from raftd import AsyncClient, ReplyError
@@ -118,10 +119,21 @@ async def test_a_reply_that_release_0_7_has_interrupted_continues(client, step):
     assert agent.world.tools == ["plain_0_0"] and [role for role, _ in await agent.history()].count("user") == 1
 
 
-async def test_a_first_turn_ignores_and_keeps_a_file_of_another_program(client, claude_home):
+@pytest.mark.parametrize("exits_first", [False, True])
+async def test_a_first_turn_ignores_and_keeps_a_file_of_another_program(client, claude_home, monkeypatch, exits_first):
+    """The CLI rejects the session's id, and may exit before the SDK has written to it."""
+    write = SubprocessCLITransport.write
+
+    async def write_after_exit(transport, data):
+        if transport._options.session_id:
+            await transport._process.wait()
+        await write(transport, data)
+
     agent = Agent(client)
     await agent.run_alone(GREETING)
     await agent.store.delete(agent.key)
+    if exits_first:
+        monkeypatch.setattr(SubprocessCLITransport, "write", write_after_exit)
     assert await agent.ask(QUESTION) == (["All done."], []) and GREETING not in agent.world.prompts[-1]
     assert files_with(GREETING, claude_home) and not files_with(f'"{QUESTION}"', claude_home)
 

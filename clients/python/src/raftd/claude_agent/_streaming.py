@@ -155,9 +155,10 @@ class _Turn:
             process = self._process([])
             try:
                 return await process.stream(replace(self.options, session_id=self.key["session_id"], resume=None), last)
-            except claude.ProcessError:
+            except (claude.ProcessError, claude.CLIConnectionError) as error:
                 # The CLI rejects an id whose file an earlier attempt has left. A resumed session has its own folder.
-                if process.has_connected:
+                # The SDK raises the second error if the CLI exits before the first write.
+                if process.has_connected or isinstance(error, claude.CLINotFoundError):
                     raise
         if transcript.last_uuid(self.entries) is None:
             await self._add(transcript.root())
