@@ -19,6 +19,11 @@ def test_a_node_that_continues_after_a_confirmation(node, agent):
     check_agents(AdkChat, node.url, agent, 1)
 
 
+@pytest.mark.extended
+def test_a_cancellation_beside_a_finished_call_with_skip_summarization(node):
+    check_agents(AdkChat, node.url, 94, 1)
+
+
 @pytest.mark.nightly(job="replies")
 def test_many_agents(node, seed):
     check_agents(AdkChat, node.url, seed, 200)

@@ -21,7 +21,7 @@ from google.genai.types import Content
 from .._adapters.frameworks import unsupported
 from ._calls import Source
 from ._recorder import Recorder
-from ._replay import Replay
+from ._replay import KEPT, Replay
 
 
 class Callbacks(PluginManager):
@@ -76,6 +76,7 @@ class Callbacks(PluginManager):
     async def run_before_tool_callback(
         self, *, tool: BaseTool, tool_args: dict[str, Any], tool_context: Context
     ) -> dict[str, Any] | None:
+        self._recorder.begin_tool_call(tool_context.function_call_id, tool_context.actions)
         # A subagent replays its own events, so that ADK numbers its runs as before.
         if not (isinstance(tool, AgentTool) and self._replay.has_events_of(tool.name, tool_context.function_call_id)):
             if (result := self._stored_result(tool, tool_context)) is not None:
@@ -100,12 +101,14 @@ class Callbacks(PluginManager):
         return await super().run_after_agent_callback(agent=agent, callback_context=callback_context)
 
     def _stored_result(self, tool: BaseTool, context: Context) -> dict[str, Any] | None:
-        if (event := self._replay.tool_results(Source.at(context))) is None:
+        kept = self._replay.kept_result(context.function_call_id)
+        if (event := kept or self._replay.tool_results(Source.at(context))) is None:
             return None
         for response in event.get_function_responses():
             if response.id == context.function_call_id:
                 _copy_actions(event, context)
-                return deepcopy(response.response or {})
+                result = deepcopy(response.response or {})
+                return _restore_kept(kept, result, context) if kept else result
         # ADK stores nothing for a long-running tool that returns nothing.
         return {} if tool.is_long_running else None
 
@@ -115,3 +118,14 @@ def _copy_actions(event: Event, context: Context) -> None:
     for name, value in event.actions:
         if name != "state_delta":
             setattr(context.actions, name, deepcopy(value))
+
+
+def _restore_kept(event: Event, result: dict[str, Any], context: Context) -> Any:
+    """Returns what the tool had returned, since ADK builds a new event from it."""
+    context.state.update(deepcopy(event.actions.state_delta))
+    if context.function_call_id not in (event.custom_metadata or {})[KEPT]:
+        return result
+    context.actions.skip_summarization = True
+    # ADK wraps any value that is not a dict. An AgentTool's answer is the value itself.
+    is_wrapped = result.keys() == {"result"} and not isinstance(result["result"], dict | None)
+    return result["result"] if is_wrapped else result

@@ -1,6 +1,7 @@
 """The session service of a run in a reply."""
 
 import asyncio
+import sys
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
@@ -10,7 +11,7 @@ from google.adk.sessions.base_session_service import GetSessionConfig
 
 from ._calls import Source
 from ._internals import marker_of, set_marker
-from ._replay import ABORTED, CONTINUED, Replay
+from ._replay import ABORTED, CONTINUED, KEPT, Replay
 from ._service import RaftdSessionService
 
 
@@ -30,6 +31,7 @@ class Recorder(RaftdSessionService):
         self._is_loaded = False
         self._input: tuple[str, Callable[[], Awaitable[None]]] | None = None
         self._model_calls: dict[Source, EventActions] = {}
+        self._tool_calls: dict[str | None, EventActions] = {}
         self._deferred: list[Event] = []
         """The texts of unfinished model calls. A rerun would take a stored one for the agent's final answer."""
 
@@ -45,6 +47,9 @@ class Recorder(RaftdSessionService):
     def begin_model_call(self, source: Source, actions: EventActions) -> None:
         """All events of a model call share this object."""
         self._model_calls[source] = actions
+
+    def begin_tool_call(self, id: str | None, actions: EventActions) -> None:
+        self._tool_calls[id] = actions
 
     async def store_deferred(self, source: Source | None = None) -> None:
         await self._store(self._deferred_at(source))
@@ -73,6 +78,10 @@ class Recorder(RaftdSessionService):
             self._deferred.clear()
             if self._replay.remaining or self._input:
                 return
+        elif event.get_function_responses() and isinstance(sys.exception(), asyncio.CancelledError):
+            skipping = {id for id, actions in self._tool_calls.items() if actions.skip_summarization}
+            ids = [response.id for response in event.get_function_responses() if response.id in skipping]
+            event.custom_metadata = (event.custom_metadata or {}) | {KEPT: ids}
         if self._replay.take(event):
             self.replayed.add(event.id)
             delta = event.actions.state_delta

@@ -18,6 +18,9 @@ from ._calls import Calls, Source, is_below, is_on_branch_of, parts_of
 ABORTED = "INVOCATION_ABORTED"
 CONTINUED = "raftd:continued"
 """In the `custom_metadata` of a text that was not the last response of its model call."""
+KEPT = "raftd:kept"
+"""In the `custom_metadata` of the results that ADK 2.18 keeps of cancelled parallel calls. A rerun stores them again,
+in one event with the results of the other calls. It lists the calls with `skip_summarization`, which ADK clears."""
 MAX_SNAPSHOT_BYTES = 16 * 1024
 STALL_SECONDS = 5.0
 """A branch that replays nothing for so long has taken another course."""
@@ -43,15 +46,21 @@ def is_interruption(event: Event) -> bool:
     return event.error_code == ABORTED or bool(event.error_code and not event.content) or _is_continued(event)
 
 
+def is_kept(event: Event) -> bool:
+    return KEPT in (event.custom_metadata or {})
+
+
 class Replay:
-    def __init__(self, session: Session, events: Sequence[Event], snapshot: Snapshot | None):
-        """`session` lacks the events, but has their changes to the state. The first event is the turn's input."""
+    def __init__(self, session: Session, events: Sequence[Event], kept: Sequence[Event], snapshot: Snapshot | None):
+        """`session` lacks the events, but has their changes to the state. The first event is the turn's input.
+        `kept` has the results of calls that had finished when the others of their step were cancelled."""
+        self._kept = {response.id: event for event in kept for response in event.get_function_responses()}
         self.input = events[0] if events else None
         self.remaining = list(events)
         self._session = session
         self._finished = _of_finished_nodes(events, session.events) if events else []
         self._progress = asyncio.Event()
-        changed = {name for event in events for name in event.actions.state_delta}
+        changed = {name for event in (*events, *kept) for name in event.actions.state_delta}
         self._final_state = {name: deepcopy(session.state[name]) for name in changed & session.state.keys()}
         if snapshot is not None:
             for name in self._final_state:
@@ -66,6 +75,9 @@ class Replay:
         while len(events) > 1 and (_is_continued(events[0]) or _is_code_result(events[1])):
             self._restore([events.pop(0)])
         return events[0] if events and not events[0].get_function_responses() else None
+
+    def kept_result(self, call_id: str | None) -> Event | None:
+        return self._kept.get(call_id)
 
     def tool_results(self, source: Source) -> Event | None:
         """The event with the results of the source's open calls. Requests to the user can precede it."""

@@ -22,7 +22,7 @@ from . import _input
 from ._appender import not_found
 from ._output import Stream, Transcript
 from ._recorder import Recorder
-from ._replay import Replay, is_interruption, snapshot_of
+from ._replay import Replay, is_interruption, is_kept, snapshot_of
 from ._service import RaftdSessionService
 
 TRANSIENT_CODE = re.compile(r"RESOURCE_EXHAUSTED|UNAVAILABLE|INTERNAL|DEADLINE_EXCEEDED|UNKNOWN_ERROR|429|5\d\d", re.I)
@@ -62,7 +62,7 @@ async def stream_reply(
     view = await log.load(0)
     end = view.next_index if view else 0
     async with framework_run(reply, held.lease, end, show_result) as run:
-        stored = await _stored_turn(run, log, end)
+        stored, kept = await _stored_turn(run, log, end)
         session = await _session_before(stored, runner, user_id, session_id, config.get_session_config)
         pending = await _pending(run, log, session.events, inner)
         transcript = Transcript(session.events, stored, inner)
@@ -70,7 +70,7 @@ async def stream_reply(
         if stored and not (stored[0].author == "user" and stored[0].content):
             session.events += stored
             stored = []
-        replay = Replay(session, stored, run.notes.get("state"))
+        replay = Replay(session, stored, kept, run.notes.get("state"))
         recorder = Recorder(held, session, replay)
         resumes = _resumes(options.get("invocation_id"), input, session)
         if replay.input:
@@ -118,19 +118,21 @@ def _has_responses(input: Content | None) -> bool:
     return input is not None and any(part.function_response for part in input.parts or [])
 
 
-async def _stored_turn(run: Run, log: Conversation, end: int) -> list[Event]:
-    """The events of earlier attempts, from the input on. Removes the record of their interruption from the log."""
+async def _stored_turn(run: Run, log: Conversation, end: int) -> tuple[list[Event], list[Event]]:
+    """The events of earlier attempts, from the input on, and the results that their cancellation has kept. Removes
+    those, and the record of the interruption, from the log."""
     if end <= run.start or not (view := await log.load(end - run.start)):
-        return []
+        return [], []
     events = list(map(Event.model_validate, view.data()))
     while events and events[0].id != run.notes.get("input", events[0].id):
         del events[0]
     first = end - len(events)
-    while events and is_interruption(events[-1]):
-        events.pop()
+    removed = []
+    while events and (is_interruption(events[-1]) or is_kept(events[-1])):
+        removed.append(events.pop())
     if first + len(events) < end:
         await log.replace([], lambda: None, first + len(events))
-    return events
+    return events, list(filter(is_kept, removed))
 
 
 async def _session_before(
