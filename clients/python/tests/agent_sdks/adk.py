@@ -4,18 +4,23 @@ from collections.abc import Awaitable, Callable
 from contextlib import asynccontextmanager
 from uuid import uuid4
 
+import pytest
+from google.adk import __version__
 from google.adk.agents import LlmAgent
 from google.adk.events import Event, EventActions
 from google.adk.models.base_llm import BaseLlm
 from google.adk.models.llm_response import LlmResponse
 from google.adk.runners import Runner
 from google.genai.types import Content, Part
+from packaging.version import Version
 from raftd import AsyncClient
 from raftd.google_adk import RaftdSessionService
 from virtual import hastened
 
 USER = {"app_name": "app", "user_id": "user"}
 CHAT = USER | {"session_id": "chat"}
+
+needs_adk_2_18 = pytest.mark.skipif(Version(__version__) < Version("2.18"), reason="needs google-adk 2.18")
 
 
 @asynccontextmanager

@@ -22,7 +22,7 @@ from raftd import AsyncClient, NotFound
 from raftd.google_adk import RaftdSessionService, stream_reply
 from replies import LONG, crash, shown, status_of, until_text
 
-from .adk import CHAT, event, services, texts
+from .adk import CHAT, event, needs_adk_2_18, services, texts
 from .generated_adk import Model, call, said
 from .test_users import token_for
 
@@ -313,6 +313,51 @@ async def test_new_work_sees_the_state_of_a_parallel_branch(node):
     other = agent(STALL, call("add"), "B", name="b", tools=[add], before_agent_callback=wait_for_the_other)
     async with chat_with(node, ParallelAgent(name="root", sub_agents=[one, other])) as chat:
         assert await chat.ask_with_crash() == ["A", "B"] and (await chat.session()).state == {"sum": 6}
+
+
+@needs_adk_2_18
+@pytest.mark.parametrize("ending", ["rerun", "question"])
+@pytest.mark.parametrize("fault", ["cancel", "kill"])
+@pytest.mark.parametrize("place", ["tool", "model"])
+async def test_a_result_that_a_cancellation_kept_outlasts_a_second_fault(node, place, fault, ending, monkeypatch):
+    async def add(tool_context):
+        added.append(tool_context.state.get("sum", 0) + 1)
+        tool_context.state["sum"] = added[-1]
+        return "added"
+
+    async def wait():
+        if stalls.pop(0):
+            has_stalled.set()
+            await asyncio.Event().wait()
+
+    async def respond(request, stream):
+        responses = [part.function_response for each in request.contents for part in each.parts]
+        results[:] = [each.response for each in responses if each and each.name == "add"]
+        if results:
+            await wait()
+        yield said("Done") if results else said(call("add"), call("wait"))
+
+    async def dead(*_):
+        raise ConnectionError
+
+    added, results, has_stalled = [], [], asyncio.Event()
+    stalls = [True, place == "tool", *[True] * (place == "model"), False, False]
+    async with chat_with(node, LlmAgent(name="agent", model=Model(respond=respond), tools=[add, wait])) as chat:
+        reply = await chat.start("Go")
+        for each in "cancel", fault:
+            job = asyncio.create_task(chat.job(reply))
+            await has_stalled.wait()
+            has_stalled.clear()
+            # A request lets the other call finish.
+            await chat.session()
+            with monkeypatch.context() as patch:
+                if each == "kill":
+                    patch.setattr(RaftdSessionService, "append_event", dead)
+                await crash(job)
+        assert words(await chat.job(reply if ending == "rerun" else await chat.start("Again"))) == ["Done"]
+        session = await chat.session()
+        assert (added, results, session.state) == ([1], [{"result": "added"}], {"sum": 1})
+        assert ending == "question" or texts(session) == ["Go", "call", "result", "Done"]
 
 
 async def test_a_reply_of_release_0_7_continues(node):

@@ -54,7 +54,10 @@ class Replay:
     def __init__(self, session: Session, events: Sequence[Event], kept: Sequence[Event], snapshot: Snapshot | None):
         """`session` lacks the events, but has their changes to the state. The first event is the turn's input.
         `kept` has the results of calls that had finished when the others of their step were cancelled."""
-        self._kept = {response.id: event for event in kept for response in event.get_function_responses()}
+        answered = {response.id for event in events for response in event.get_function_responses()}
+        self._kept = {
+            each.id: event for event in kept for each in event.get_function_responses() if each.id not in answered
+        }
         self.input = events[0] if events else None
         self.remaining = list(events)
         self._session = session

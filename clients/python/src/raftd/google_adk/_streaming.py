@@ -3,6 +3,7 @@
 import re
 from contextlib import aclosing
 from copy import copy
+from itertools import dropwhile, takewhile
 from typing import Any
 
 from google.adk.agents import RunConfig
@@ -17,6 +18,9 @@ from .. import AsyncReply
 from .._adapters.conversations import Conversation
 from .._adapters.conversations.run import Run, ShowResult, framework_run
 from .._adapters.frameworks import unsupported
+from .._logs.sessions import data_of
+from .._logs.views import View
+from .._logs.writes import Message
 from .._replies.pending import Pending
 from . import _input
 from ._appender import not_found
@@ -63,7 +67,7 @@ async def stream_reply(
     end = view.next_index if view else 0
     async with framework_run(reply, held.lease, end, show_result) as run:
         stored, kept = await _stored_turn(run, log, end)
-        session = await _session_before(stored, runner, user_id, session_id, config.get_session_config)
+        session = await _session_before(stored + kept, runner, user_id, session_id, config.get_session_config)
         pending = await _pending(run, log, session.events, inner)
         transcript = Transcript(session.events, stored, inner)
         await run.reconcile(transcript.items)
@@ -101,6 +105,9 @@ async def stream_reply(
                 async for event in events:
                     await stream.write(event, event.id in recorder.replayed)
             await recorder.store_deferred()
+            # Only now has the run stored the kept results again.
+            if kept and (view := await log.load()):
+                await _remove(log, view, {event.id for event in kept})
             transcript.add_pauses(session.events[start:])
             if error := transcript.error:
                 code = str(getattr(error, "value", error))
@@ -119,20 +126,25 @@ def _has_responses(input: Content | None) -> bool:
 
 
 async def _stored_turn(run: Run, log: Conversation, end: int) -> tuple[list[Event], list[Event]]:
-    """The events of earlier attempts, from the input on, and the results that their cancellation has kept. Removes
-    those, and the record of the interruption, from the log."""
+    """The events of earlier attempts, from the input on, and separately the results that their cancellation has kept.
+    Removes the record of the interruption from the log."""
     if end <= run.start or not (view := await log.load(end - run.start)):
         return [], []
     events = list(map(Event.model_validate, view.data()))
     while events and events[0].id != run.notes.get("input", events[0].id):
         del events[0]
-    first = end - len(events)
-    removed = []
-    while events and (is_interruption(events[-1]) or is_kept(events[-1])):
-        removed.append(events.pop())
-    if first + len(events) < end:
-        await log.replace([], lambda: None, first + len(events))
-    return events, list(filter(is_kept, removed))
+    last = list(takewhile(lambda event: is_interruption(event) or is_kept(event), reversed(events)))
+    if kept := {*run.notes.get("kept", ()), *(event.id for event in last if is_kept(event))}:
+        await run.remember(kept=sorted(kept))
+    await _remove(log, view, interruption := {event.id for event in last} - kept)
+    return [e for e in events if e.id not in kept | interruption], [e for e in events if e.id in kept]
+
+
+async def _remove(log: Conversation, view: View, ids: set[str]) -> None:
+    """Removes these events in one write. The view has the log's last entries."""
+    if rows := list(dropwhile(lambda row: row.get("id") not in ids, view.rows)):
+        rest = [Message(data_of(row), row.get("id")) for row in rows if row.get("id") not in ids]
+        await log.replace(rest, lambda: None, rows[0]["index"])
 
 
 async def _session_before(
