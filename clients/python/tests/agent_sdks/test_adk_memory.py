@@ -19,7 +19,7 @@ from servers import forward, serving
 from testbed.proxy import HTTPProxy
 from virtual import hastened
 
-from .adk import CHAT, USER, event
+from .adk import CHAT, USER, event, needs_adk_2_18
 from .test_adk_storage import DEEP
 from .test_token_function import TEXT, shared_client, using
 from .test_users import token_for
@@ -75,7 +75,9 @@ def random_call(random, user, histories):
     if method == "add_session_to_memory":
         history = histories.setdefault((user["user_id"], id), [])
         history += events
-        return method, {"session": session(history[-random.choice([3, 6, 100]) :], id, user)}
+        # A session may lack its oldest events, or have been read before the newest.
+        loaded = history[-random.choice([3, 6, 100]) : random.choice([None, None, None, -2])]
+        return method, {"session": session(loaded, id, user)}
     arguments = {
         "add_events_to_memory": {"events": events, "session_id": random.choice([id, None]), "custom_metadata": {}},
         "add_memory": {"memories": []},
@@ -96,6 +98,7 @@ def test_the_comparison_has_every_method():
     assert {name for name, _ in inspect.getmembers(BaseMemoryService) if not name.startswith("_")} == set(METHODS)
 
 
+@needs_adk_2_18
 async def test_it_agrees_with_the_in_memory_service(node, random, monkeypatch):
     monkeypatch.setattr("raftd.google_adk._memory_cache.PAGE_ENTRIES", 7)
     for _ in range(12):
@@ -113,15 +116,15 @@ async def test_it_agrees_with_the_in_memory_service(node, random, monkeypatch):
 
 
 async def test_a_session_that_is_added_twice_is_stored_once(node):
-    unusual = event("tea \udc00")
+    first_event, unusual = event("tea"), event("tea \udc00")
     unusual.content.parts.append(Part.from_function_call(name="f", args={"a": [nan, inf, 10**40, 1e22, DEEP]}))
     async with workers(node.url) as (first, second, log):
-        await first.add_session_to_memory(chat := session([event("tea"), unusual]))
+        await first.add_session_to_memory(chat := session([first_event, unusual]))
         before = await log.read()
         await second.add_session_to_memory(chat)
         await second.add_events_to_memory(**CHAT, events=chat.events)
         assert await log.read() == before
-        assert await found(second, "tea") == ["tea", "tea \udc00"]
+        assert await found(second, "tea") == ["tea \udc00", "tea"]
 
 
 async def test_an_addition_whose_response_was_lost_is_stored_once(node):
@@ -135,7 +138,7 @@ async def test_an_addition_whose_response_was_lost_is_stored_once(node):
             proxy.to_lose = 1
             chat.events.append(event("more tea"))
             await service.add_session_to_memory(chat)
-            assert await found(service, "tea") == ["tea", "more tea"]
+            assert await found(service, "tea") == ["more tea", "tea"]
             assert (await client.session("lost/app/user/@raftd/memory").info()).next_index == 2
 
 
@@ -158,7 +161,7 @@ async def test_an_addition_whose_leader_is_killed_is_stored_once(cluster, is_app
         async with workers(proxy) as (writer, reader, log):
             await writer.add_session_to_memory(session([event("tea"), event("more tea")]))
             assert not leader.is_running and statuses == [200] * is_applied
-            assert await found(reader, "tea") == ["tea", "more tea"]
+            assert await found(reader, "tea") == ["more tea", "tea"]
             assert (await log.info()).next_index == 2
     cluster.start([leader])
 
@@ -173,10 +176,13 @@ async def test_concurrent_changes_are_all_applied_once(node):
         assert str(await log.read()).count("tea") == 8
 
 
-async def test_a_deletion_erases_a_memory_that_was_replaced(node):
+async def test_a_rewound_memory_stays_hidden_until_a_deletion_erases_it(node):
+    secret = event("secret").model_copy(update={"invocation_id": "first"})
+    rewind = Event(author="user", actions=EventActions(rewind_before_invocation_id="first"))
     async with workers(node.url, 1) as (service, log):
-        await service.add_session_to_memory(session([secret := event("secret")]))
-        await service.add_session_to_memory(session([]))
+        for events in [secret], [secret, rewind], [secret]:
+            await service.add_session_to_memory(session(events))
+        assert not await found(service, "secret")
         await service.delete_memory(**USER, memory_id=secret.id)
         assert "secret" not in str(await log.read())
 
@@ -205,14 +211,14 @@ async def test_only_the_changes_of_a_large_history_are_transferred(node):
                 requests, sent, received = traffic.take()
                 assert requests == 3 and sent < 1000 and received < 4000
             await writer.delete_memory(**USER, memory_id=events[2].id)
-            assert not await found(reader, "word0 word1 word2")
-            assert len(await found(reader, "word3 word1199")) == 2
+            assert not await found(reader, "word2")
+            assert len(await found(reader, "word0 word1 word3 word1199")) == 4
 
 
-async def test_a_run_that_has_failed_cannot_replace_newer_memories(client):
+async def test_a_run_that_has_failed_cannot_add_memories(client):
     async def add_late():
         await may_add.wait()
-        await memory.add_session_to_memory(session([]))
+        await memory.add_session_to_memory(session([event("late tea")]))
 
     may_add = asyncio.Event()
     memory = RaftdMemoryService(client, prefix="fenced/")

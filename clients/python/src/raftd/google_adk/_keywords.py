@@ -15,6 +15,8 @@ WORD = re.compile("[LO][LOM]*")
 WORD_OR_SCRIPT_RUN = (WORD, re.compile("L[LM]*|O[OM]*"))
 CHARACTER = re.compile("OM*")
 
+KEYCAP = re.compile("[0-9]\ufe0f?\u20e3")
+"""A digit's emoji, which is a word of its own."""
 HAN = "\u3005-\u3007\u3400-\u9fff\uf900-\ufaff\U00020000-\U0003ffff"
 KANA = "\u3041-\u309a\u309d-\u309f\u30a1-\u30fa\u30fc-\u30ff\uff66-\uff9f"
 THAI_LAO_MYANMAR_KHMER = "\u0e01-\u0eff\u1000-\u109f\u1780-\u17d3"
@@ -63,6 +65,7 @@ def _fragments(query: str) -> set[str]:
 def _words(text: str, patterns: Iterable[re.Pattern[str]]) -> set[str]:
     if text.isascii():
         return set(re.findall(r"\w+", text.lower()))
+    text = KEYCAP.sub(r" \g<0> ", text)
     classes = "".join(map(_class_of, text))
     return {text[each.start() : each.end()].lower() for pattern in patterns for each in pattern.finditer(classes)}
 

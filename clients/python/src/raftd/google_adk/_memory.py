@@ -43,8 +43,8 @@ class RaftdMemoryService(BaseMemoryService):
         self._transport = client._transport
 
     async def add_session_to_memory(self, session: Session) -> None:
-        """Replaces the session's memories with its events, and sends only what has changed."""
-        plan = partial(_addition, session.id, list(session.events), replaces=True)
+        """Adds the session's events or their changes. Events that it lacks stay, unless it has rewound them."""
+        plan = partial(_addition, session.id, list(session.events), is_session=True)
         await self._change(session.app_name, session.user_id, plan)
 
     async def add_events_to_memory(
@@ -59,7 +59,7 @@ class RaftdMemoryService(BaseMemoryService):
         """Adds the events whose ids the session's memories lack. Raises ValueError for any `custom_metadata`."""
         if custom_metadata:
             raise ValueError("RaftdMemoryService neither stores nor interprets custom_metadata: omit it")
-        await self._change(app_name, user_id, partial(_addition, session_id or None, list(events), replaces=False))
+        await self._change(app_name, user_id, partial(_addition, session_id or None, list(events), is_session=False))
 
     async def search_memory(self, *, app_name: str, user_id: str, query: str) -> SearchMemoryResponse:
         """Returns the ten memories that share the most words with the query. It sees every acknowledged change."""
@@ -92,8 +92,9 @@ class RaftdMemoryService(BaseMemoryService):
         return Log(self._transport.cluster, name).write_with(commit, write, None, revision)
 
 
-def _addition(session_id: str | None, events: list[Event], log: list[Record], replaces: bool) -> Change:
-    return _memory_log.addition(log, session_id, [_memory_log.record_of(each, session_id) for each in events], replaces)
+def _addition(session_id: str | None, events: list[Event], log: list[Record], is_session: bool) -> Change:
+    records = [_memory_log.record_of(each, session_id) for each in events]
+    return _memory_log.addition(log, session_id, records, is_session)
 
 
 def _planned(copy: Copy, plan: Callable[[list[Record]], Change]) -> Write | None:

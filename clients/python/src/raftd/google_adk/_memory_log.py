@@ -3,6 +3,7 @@
 - An event has `session` (an id or None), `id` and `invocation`. If it has parts and was not deleted, it also has
   `content`, `author` and `timestamp`. Otherwise it only marks where a rewind to its invocation begins.
 - An edit has `session`, and as `removed` the ascending positions of the session's events that are no longer remembered.
+  It may have `rewound`, the marks of events that the session must not get again from a copy that precedes a rewind.
 - A tombstone has `deleted`, the id of an event that must not be remembered again.
 
 Only a deletion rewrites records, since that invalidates every client's cache of the log.
@@ -12,6 +13,7 @@ such a flat dict, and would otherwise pause all threads for a long log.
 """
 
 from collections.abc import Sequence
+from operator import itemgetter
 from typing import Any
 
 from google.adk.events import Event
@@ -21,6 +23,8 @@ from .._base import json as _json
 Record = dict[str, Any]
 Change = tuple[int, list[Record]]
 """How many records to keep, and those that follow them."""
+Mark = tuple[str, str]
+"""The name `id` or `invocation`, and an event's value for it."""
 
 
 def record_of(event: Event, session_id: str | None) -> Record:
@@ -53,16 +57,23 @@ def expanded(record: Record) -> Record:
 
 
 def memories(log: Sequence[Record]) -> list[Record]:
-    """The remembered events that have content, with the sessions in the order of their first addition."""
-    return [event for events in _sessions(log).values() for event in events if "content" in event]
+    """The remembered events that have content, newest first."""
+    found = [event for events in _sessions(log).values() for event in events if "content" in event]
+    return sorted(found, key=itemgetter("timestamp"), reverse=True)
 
 
-def addition(log: Sequence[Record], session_id: str | None, added: list[Record], replaces: bool) -> Change:
-    """Adds events to those of the session, or replaces them."""
-    sessions = _sessions(log)
-    present = sessions.get(session_id, [])
+def addition(log: Sequence[Record], session_id: str | None, added: list[Record], is_session: bool) -> Change:
+    """Adds events after those of the session. With `is_session`, they replace those that have the same ids."""
+    present = _sessions(log).get(session_id, [])
     deleted = {record["deleted"] for record in log if "deleted" in record}
-    wanted = _distinct(_after_rewinds(added if replaces else present + added), deleted)
+    replaced = {event["id"] for event in added if is_session}
+    events = [event for event in _distinct(present, deleted) if event["id"] not in replaced] + added
+    active = _after_rewinds(events)
+    known = {
+        tuple(mark) for each in log if "rewound" in each and each["session"] == session_id for mark in each["rewound"]
+    }
+    rewound = known | _rewound(events, active)
+    wanted = _distinct([event for event in active if rewound.isdisjoint(_marks(event))], deleted)
     kept = 0
     removed = []
     for position, event in enumerate(present):
@@ -70,9 +81,8 @@ def addition(log: Sequence[Record], session_id: str | None, added: list[Record],
             kept += 1
         else:
             removed.append(position)
-    # An empty session takes its place in the order too.
-    needs_edit = removed or not (wanted or session_id in sessions)
-    return len(log), ([{"session": session_id, "removed": removed}] if needs_edit else []) + wanted[kept:]
+    edit = {"session": session_id, "removed": removed, "rewound": sorted(map(list, rewound - known))}
+    return len(log), ([edit] if removed or edit["rewound"] else []) + wanted[kept:]
 
 
 def deletion(log: Sequence[Record], memory_id: str | None) -> Change:
@@ -110,6 +120,20 @@ def _after_rewinds(events: list[Record]) -> list[Record]:
         else:
             active.append(event)
     return active[::-1]
+
+
+def _rewound(events: list[Record], active: list[Record]) -> set[Mark]:
+    """What the rewinds among the events have undone. It includes their targets, whose events may yet be added."""
+    live = {mark for event in active for mark in _marks(event)}
+    undone = {("invocation", event["rewind"]) for event in events if "rewind" in event}
+    for event in events:
+        if "rewind" not in event and ("id", event["id"]) not in live:
+            undone.update(_marks(event))
+    return undone - live
+
+
+def _marks(event: Record) -> list[Mark]:
+    return [(name, event[name]) for name in ("id", "invocation") if event[name]]
 
 
 def _distinct(events: list[Record], deleted: set[str]) -> list[Record]:
