@@ -40,6 +40,8 @@ class Operations:
         return {name: self.random.choice(VALUES) for name in self.random.sample(NAMES, self.random.randrange(4))}
 
     def event(self):
+        # For an event that is not later than the last one, SQLite invents an update time, which is its revision.
+        self.now += 0.25
         parts = [
             Part(text="a\nb"),
             Part.from_bytes(data=self.random.randbytes(5), mime_type="image/png"),

@@ -10,7 +10,7 @@ from .._base.errors import RaftdError
 
 TESTED = {
     "claude-agent-sdk": ("0.2.205", "0.2.205"),
-    "google-adk": ("2.17.1", "2.17.1"),
+    "google-adk": ("2.17.1", "2.18.0"),
     "langgraph": ("1.3.1", "1.3.6"),
     "langgraph-checkpoint": ("4.4.0", "4.4.2"),
     "openai-agents": ("0.28.0", "0.30.0"),
