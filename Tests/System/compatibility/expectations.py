@@ -6,6 +6,7 @@ current clients, or with `own_clients = true` to those of the release.
     [[corrected]]    `wrong_result`: what the release returned or did, which the tests expect
     [[added]]        `addition`: the new field or accepted input, whose absence the tests assert
     [[private]]      `reason`: the private code that the tests inspect, and how it has changed
+    [[framework]]    `change`: what a later release of an agent framework does differently
 """
 
 import tomllib
@@ -16,7 +17,7 @@ from testbed.history import RELEASED
 
 from .suites import Outcomes
 
-EXPLANATIONS = {"corrected": "wrong_result", "added": "addition", "private": "reason"}
+EXPLANATIONS = {"corrected": "wrong_result", "added": "addition", "private": "reason", "framework": "change"}
 
 
 @dataclass(frozen=True)
