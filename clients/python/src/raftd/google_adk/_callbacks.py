@@ -1,8 +1,6 @@
 """Connects a run to its Replay and its Recorder."""
 
-import asyncio
 import logging
-import sys
 from copy import deepcopy
 from typing import Any
 
@@ -20,7 +18,7 @@ from google.genai.types import Content
 
 from .._adapters.frameworks import unsupported
 from ._calls import Source
-from ._recorder import Recorder
+from ._recorder import Recorder, is_handling_cancellation
 from ._replay import KEPT, Replay
 
 
@@ -95,8 +93,7 @@ class Callbacks(PluginManager):
         )
 
     async def run_after_agent_callback(self, *, agent: BaseAgent, callback_context: Context) -> Content | None:
-        # ADK also calls this while it handles a cancellation.
-        if not isinstance(sys.exception(), asyncio.CancelledError):
+        if not is_handling_cancellation():
             await self._recorder.store_deferred(Source.at(callback_context))
         return await super().run_after_agent_callback(agent=agent, callback_context=callback_context)
 

@@ -78,7 +78,7 @@ class Recorder(RaftdSessionService):
             self._deferred.clear()
             if self._replay.remaining or self._input:
                 return
-        elif event.get_function_responses() and isinstance(sys.exception(), asyncio.CancelledError):
+        elif event.get_function_responses() and is_handling_cancellation():
             skipping = {id for id, actions in self._tool_calls.items() if actions.skip_summarization}
             ids = [response.id for response in event.get_function_responses() if response.id in skipping]
             event.custom_metadata = (event.custom_metadata or {}) | {KEPT: ids}
@@ -148,6 +148,11 @@ class Recorder(RaftdSessionService):
     def _deferred_at(self, source: Source | None) -> list[Event]:
         """Of any author in the source's node and branch."""
         return [each for each in self._deferred if source is None or Source.of(each)[:2] == source[:2]]
+
+
+def is_handling_cancellation() -> bool:
+    """Whether ADK calls from its cleanup of a cancelled run."""
+    return isinstance(sys.exception(), asyncio.CancelledError)
 
 
 def _is_plain_text(event: Event) -> bool:

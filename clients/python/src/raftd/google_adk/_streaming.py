@@ -136,8 +136,9 @@ async def _stored_turn(run: Run, log: Conversation, end: int) -> tuple[list[Even
     last = list(takewhile(lambda event: is_interruption(event) or is_kept(event), reversed(events)))
     if kept := {*run.notes.get("kept", ()), *(event.id for event in last if is_kept(event))}:
         await run.remember(kept=sorted(kept))
-    await _remove(log, view, interruption := {event.id for event in last} - kept)
-    return [e for e in events if e.id not in kept | interruption], [e for e in events if e.id in kept]
+    await _remove(log, view, {event.id for event in last} - kept)
+    earlier = events[: len(events) - len(last)]
+    return [event for event in earlier if event.id not in kept], [event for event in events if event.id in kept]
 
 
 async def _remove(log: Conversation, view: View, ids: set[str]) -> None:
