@@ -24,7 +24,7 @@ spec:
           labelSelector: {matchLabels: {app: raftd-backup-follow}}
       containers:
         - name: shipper
-          image: localhost/raftd:0.12.0
+          image: localhost/raftd:0.13.0
           command: [/usr/bin/raftctl, backup, --follow]
           env:
             - {name: RAFTCTL_REPO, value: "remote:bucket/raftd"}

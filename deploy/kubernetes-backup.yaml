@@ -32,7 +32,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: backup
-              image: localhost/raftd:0.12.0
+              image: localhost/raftd:0.13.0
               # Omit both --keep flags if the credentials cannot delete. --allow-missing-contents accepts partial backups.
               command: [/usr/bin/raftctl, backup, --every=1h, --keep-last=24, --keep-days=7]
               env:

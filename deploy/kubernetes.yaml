@@ -53,7 +53,7 @@ spec:
           labelSelector: {matchLabels: {app: raftd}}
       containers:
         - name: raftd
-          image: localhost/raftd:0.12.0
+          image: localhost/raftd:0.13.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

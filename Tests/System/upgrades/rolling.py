@@ -13,10 +13,10 @@ from testbed.support.callers import api
 from testbed.support.waiting import wait_status
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
-LAST_RELEASE = "0.11"
-HELD_FORMAT = 9
+LAST_RELEASE = "0.12"
+HELD_FORMAT = 10
 """The disk format of that release."""
-NEWEST_FORMAT = 10
+NEWEST_FORMAT = 11
 HEAP = "/v1/heaps/upgraded"
 CONTENTS = b"contents" * 100_000
 
