@@ -134,6 +134,16 @@ test("replies are unlisted, and deleted with their chat", async () => {
   assert.deepEqual([await job.end, await client.deleteSessions("ada/")], ["gone", 0]);
 });
 
+test("a delete with a revision takes the replies along, unless the revision is outdated", async () => {
+  const chat = client.session("grace/chat");
+  await ask(chat, "r1");
+  const { revision } = await chat.info();
+  await assert.rejects(chat.delete({ ifRevision: revision + 1 }), SessionChanged);
+  assert.deepEqual(await take(client.sessions("grace/chat/@raftd/")), ["grace/chat/@raftd/replies/r1"]);
+  assert.ok(await chat.delete({ ifRevision: revision }));
+  assert.equal(await client.deleteSessions("grace/"), 0);
+});
+
 test("a program's own logs are listed and kept", async () => {
   const chat = client.session("channels");
   const suffixes = ["news", "paused", "paused-ads", "paused/1", "replies", "replies-old", "replies/1"];

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from uuid import uuid4
 
 import pytest
-from raftd import Client
+from raftd import Client, SessionChanged
+from servers import Request, Response, forward, serving
 from testbed.cluster import Cluster
 from testbed.node import Node
 
@@ -42,11 +43,23 @@ def test_each_stored_kind_is_recognized(node: Node) -> None:
         assert client.delete_sessions("chat") == 0
 
 
-@pytest.mark.parametrize("flags", [[], ["--max-format=9"]])
-def test_a_conditional_delete_takes_the_replies_along(new_cluster: Callable[..., Cluster], flags: list[str]) -> None:
+@pytest.mark.parametrize("flags", [[], ["--max-format=10"]], ids=["newest", "held"])
+def test_one_delete_takes_the_replies_along(new_cluster: Callable[..., Cluster], flags: list[str]) -> None:
+    def relay(request: Request) -> Response:
+        methods.append(request.method)
+        return forward(request, cluster.nodes[0].url)
+
+    methods: list[str] = []
     (cluster := new_cluster(*flags, count=1)).start()
-    with Client(cluster.nodes[0].url) as client:
+    with serving(relay) as url, Client(url) as client:
         chat = client.session("chat")
-        chat.reply("r1").start(append=["Hi"])
-        assert chat.delete(if_revision=chat.read(empty_if_absent=True).revision)
-        assert client.delete_sessions("chat") == 0
+        for is_conditional in (False, True):
+            chat.reply("r1").start(append=["Hi"])
+            revision = chat.read(empty_if_absent=True).revision
+            with pytest.raises(SessionChanged):
+                chat.delete(if_revision=revision + 1)
+            assert list(client.sessions("chat/@raftd/")) == ["chat/@raftd/replies/r1"]
+            methods.clear()
+            assert chat.delete(if_revision=revision if is_conditional else None)
+            assert methods == ["DELETE"]
+            assert client.delete_sessions("chat") == 0

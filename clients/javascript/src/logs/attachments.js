@@ -1,8 +1,7 @@
-// Listings and deletions that tell a conversation's replies and paused run from a program's own logs.
+// Listings that tell a conversation's replies and paused run from a program's own logs.
 //
 // A program may use any name. So a log counts as an attachment only if it has both the name and the contents of one.
 
-import { Forbidden, InvalidRequest } from "../base/errors.js";
 import { segment } from "../core/wire.js";
 import { entryOf } from "./entries.js";
 
@@ -33,35 +32,6 @@ export async function* visibleLogs(transport, request, itemOf, options) {
   }
   for await (const { log, isAttached } of classified(transport, request, options)) {
     if (!isAttached) yield itemOf(request.query?.state ? log : { ...log, state: undefined });
-  }
-}
-
-/**
- * Most logs have none, which costs no write.
- * @param {Transport} transport @param {string} conversation @param {CallOptions} options
- */
-export async function deleteAttachments(transport, conversation, options) {
-  const request = { subject: `delete the replies of session ${conversation}`, path: "/v1/sessions" };
-  const listing = { ...request, expects: ["sessions", "next"], query: { prefix: conversation + ATTACHED } };
-  /** @type {Map<string, boolean>} */
-  const found = new Map();
-  try {
-    for await (const { log, isAttached } of classified(transport, listing, options)) found.set(log.name, isAttached);
-  } catch (error) {
-    // The token is for this log alone, or the name is too long to have any.
-    if (error instanceof Forbidden || error instanceof InvalidRequest) return;
-    throw error;
-  }
-  const prefix = `${conversation}${POINTER}/`;
-  const replies = [...found.keys()].filter((name) => name.startsWith(prefix));
-  const isByPrefix = replies.length > 0 && replies.every((name) => found.get(name));
-  const deletion = { ...request, method: "DELETE", expects: ["deleted"] };
-  for (const name of [conversation + PAUSED, conversation + POINTER, ...isByPrefix ? [] : replies]) {
-    if (found.get(name)) await transport.write({ ...deletion, path: `/v1/sessions/${segment(name)}` }, options);
-  }
-  for (let remain = isByPrefix; remain;) {
-    const { json } = await transport.write({ ...deletion, expects: ["deleted", "next"], query: { prefix } }, options);
-    remain = json.next !== null;
   }
 }
 

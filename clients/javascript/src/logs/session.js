@@ -15,7 +15,6 @@ import {
 } from "../core/arguments.js";
 import { checkOptions, takeNoOptions } from "../core/options.js";
 import { ifRevision, segment } from "../core/wire.js";
-import { deleteAttachments } from "./attachments.js";
 import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
 import { encodeAll, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Follower } from "./follower.js";
@@ -386,18 +385,21 @@ export class Session {
   }
 
   /**
-   * Deletes the log and then its replies, and returns whether it existed.
+   * Deletes the log with its replies, and returns whether it existed.
    * @param {WriteOptions & Guard} [options]
    */
   async delete(options) {
-    options = checkOptions("Session.delete", options);
-    const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
+    return await this._delete(checkOptions("Session.delete", options), true);
+  }
+
+  /**
+   * Not part of the public API.
+   * @param {WriteOptions & Guard} options @param {boolean} [attached] True for an application's own deletion.
+   */
+  async _delete(options, attached = false) {
+    const request = { ...this.#request("delete", "DELETE", ["deleted", "revision"]), query: { attached } };
     const { json } = await this.#transport.write({ ...request, headers: ifRevision(options.ifRevision) }, options);
     this.#deduplicator.forget();
-    // Revision 0 only asserts that there is no log.
-    if (Number(options.ifRevision) !== 0) {
-      await deleteAttachments(this.#transport, this.name, { signal: options.signal });
-    }
     return Boolean(json.deleted);
   }
 

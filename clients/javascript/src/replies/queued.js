@@ -107,14 +107,14 @@ export class QueuedReply {
     const state = await this.#failure.state(failed, chat);
     if (!state) {
       // An earlier attempt has died before it set the pointer.
-      if (info && !failed) await reply.log.delete({ ifRevision: info.revision, lease });
+      if (info && !failed) await reply.log._delete({ ifRevision: info.revision, lease });
       if (await this.#failure.isAnswered(failed)) {
         throw endedError(reply.log.name, { status: "superseded", reason: null });
       }
       throw new ReplyError(current ? BUSY : OUTDATED);
     }
     const revision = failed ? await this.#failure.record(state, chat) : chat.revision;
-    if (failed) await reply.log.delete({ ifRevision: failed.revision, lease });
+    if (failed) await reply.log._delete({ ifRevision: failed.revision, lease });
     for (const name of ["leases", "rejected", "starts"]) delete state[name];
     const question = { truncate: this.#failure.partialIndex(chat) };
     const ttl = Math.max(state.log_ttl, QUEUED_TTL);

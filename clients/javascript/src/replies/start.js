@@ -148,7 +148,7 @@ export class Start {
     const ifRevision = info.revision ?? 0;
     await (starts > 0
       ? this.#reply.log.write({ ...more, set: { ...more.set, starts }, ifRevision })
-      : this.#reply.log.delete({ ifRevision }));
+      : this.#reply.log._delete({ ifRevision }));
   }
 
   /**

@@ -172,13 +172,18 @@ export class Session {
      */
     trim(before: number, options?: import("../core/transport.js").WriteOptions | undefined): Promise<number>;
     /**
-     * Deletes the log and then its replies, and returns whether it existed.
+     * Deletes the log with its replies, and returns whether it existed.
      * @param {WriteOptions & Guard} [options]
      */
     delete(options?: (import("../core/transport.js").CallOptions & {
         lease?: string | import("../core/transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
     } & import("../core/transport.js").Guard) | undefined): Promise<boolean>;
+    /**
+     * Not part of the public API.
+     * @param {WriteOptions & Guard} options @param {boolean} [attached] True for an application's own deletion.
+     */
+    _delete(options: WriteOptions & Guard, attached?: boolean | undefined): Promise<boolean>;
     /**
      * Not part of the public API.
      * @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options

@@ -23,7 +23,6 @@ from .._logs.views import KnownIds, SessionContents
 from .._logs.writer import Writer, writing
 from .._logs.writes import Message, Write, WriteResult, closure, message_of, messages_of
 from .._replies.api import Reply
-from .._replies.attachments import delete_attached
 from .._replies.operations import ReplyLog, current_id
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
@@ -344,9 +343,7 @@ class Session:
     def delete(
         self, *, if_revision: int | None = None, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> bool:
-        """Deletes the log and then its replies, and returns whether it existed. Raises SessionChanged unless it is at
+        """Deletes the log with its replies, and returns whether it existed. Raises SessionChanged unless it is at
         `if_revision`."""
         check(if_revision=if_revision)
-        existed = self._transport.call(writes.delete(self.name, if_revision, attached=True), lease, idempotency_key)
-        self._transport.run(delete_attached(self.name))
-        return existed
+        return self._transport.call(writes.delete(self.name, if_revision, attached=True), lease, idempotency_key)

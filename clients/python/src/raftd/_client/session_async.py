@@ -21,7 +21,6 @@ from .._logs.views import KnownIds, SessionContents
 from .._logs.writer_async import AsyncWriter, writing
 from .._logs.writes import Message, Write, WriteResult, closure, message_of, messages_of
 from .._replies.api_async import AsyncReply
-from .._replies.attachments import delete_attached
 from .._replies.operations import ReplyLog, current_id
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
@@ -346,11 +345,7 @@ class AsyncSession:
     async def delete(
         self, *, if_revision: int | None = None, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> bool:
-        """Deletes the log and then its replies, and returns whether it existed. Raises SessionChanged unless it is at
+        """Deletes the log with its replies, and returns whether it existed. Raises SessionChanged unless it is at
         `if_revision`."""
         check(if_revision=if_revision)
-        existed = await self._transport.call(
-            writes.delete(self.name, if_revision, attached=True), lease, idempotency_key
-        )
-        await self._transport.run(delete_attached(self.name))
-        return existed
+        return await self._transport.call(writes.delete(self.name, if_revision, attached=True), lease, idempotency_key)

@@ -58,8 +58,7 @@ def deletions(conversation: str, found: Mapping[str, bool]) -> list[Call[Page[in
 
 
 def delete_attached(conversation: str) -> Steps[None]:
-    """Deletes the replies and the paused run of a conversation, which a cluster that holds disk format 9 leaves when it
-    deletes the log. Usually there are none, which costs no write."""
+    """Deletes the replies and the paused run of a conversation, but not its own log."""
     try:
         found = dict((yield from read_pages(candidates(conversation), lambda pair: pair)))
     except (Forbidden, InvalidRequest):

@@ -17,7 +17,6 @@ from ..._logs.operations import Log
 from ..._logs.sessions import Entry
 from ..._logs.views import KnownIds, View
 from ..._logs.writes import Message, StaleStage, Write, WriteResult, messages_of
-from ..._replies.attachments import delete_attached
 from .history import History
 
 Head = tuple[int, int, int]
@@ -157,7 +156,6 @@ class Conversation:
         existed = await self._transport.call(writes.delete(self.name, None, attached=True), self._lease())
         self._history.forget()
         self.forget()
-        await self._transport.run(delete_attached(self.name))
         return existed
 
     def forget(self) -> None:
