@@ -12,7 +12,7 @@ from google.adk.events import Event, EventActions
 from google.adk.memory import BaseMemoryService, InMemoryMemoryService
 from google.adk.sessions import Session
 from google.genai.types import Content, Part
-from langgraph_saver.releases import released
+from langgraph_saver.releases import LAST_RELEASE, released
 from raftd import AsyncClient, Forbidden, InvalidRequest, LeaseLost, Unavailable
 from raftd.google_adk import RaftdMemoryService, RaftdSessionService
 from servers import forward, serving
@@ -233,7 +233,7 @@ async def test_a_run_that_has_failed_cannot_add_memories(client):
     assert await found(memory, "tea") == ["tea"]
 
 
-@pytest.mark.parametrize("release", ["0.11", None])
+@pytest.mark.parametrize("release", [LAST_RELEASE, None])
 async def test_a_release_hides_and_erases_memories_with_its_token_rules(closed, release):
     package = released(release) if release else import_module("raftd")
     ids = USER | {"app_name": uuid4().hex}

@@ -5,12 +5,12 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
-from raftd._core.steps import Wait
+import raftd
 from raftd._http.messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .releases import on_keys, released
+from .releases import LAST_RELEASE, on_keys, released
 
 
 @pytest.fixture(params=["logs", "keys"])
@@ -42,10 +42,11 @@ def large_values(request):
 
 @pytest.fixture
 def no_pauses(monkeypatch):
-    monkeypatch.setattr("raftd.langgraph._log.committing.Wait", lambda seconds: Wait(0))
-    monkeypatch.setattr("raftd.langgraph._common.steps.Wait", lambda seconds: Wait(0))
-    steps = released("0.11").langgraph._steps
-    monkeypatch.setattr(steps, "Wait", lambda seconds, wait=steps.Wait: wait(0))
+    modules = [released("0.11").langgraph._steps]
+    for package in (raftd, released(LAST_RELEASE)):
+        modules += [package.langgraph._log.committing, package.langgraph._common.steps]
+    for module in modules:
+        monkeypatch.setattr(module, "Wait", lambda seconds, wait=module.Wait: wait(0))
 
 
 @pytest.fixture

@@ -11,6 +11,8 @@ from tempfile import TemporaryDirectory
 from guide import REPOSITORY
 from testbed.history import releases
 
+LAST_RELEASE = list(releases())[-1]
+
 _folders: list[TemporaryDirectory[str]] = []
 
 
@@ -31,10 +33,15 @@ def released(release):
     return package
 
 
-def on_keys(client, **options):
-    """A saver of release 0.11 that stores new threads in keys. It takes a MemoryClient, or a client of that release."""
-    package = released("0.11")
+def saver_of_release(release, client, **options):
+    """It takes a MemoryClient, or a client of that release."""
+    package = released(release)
     if not isinstance(client, package.Client):
         transport = client._transport
         client = type("View", (package.Client,), {"__init__": lambda _: None, "_transport": transport})()
-    return package.langgraph.RaftdSaver(client, layout="keys", **options)
+    return package.langgraph.RaftdSaver(client, **options)
+
+
+def on_keys(client, **options):
+    """A saver that stores new threads in keys, which 0.11 was the last release to do."""
+    return saver_of_release("0.11", client, layout="keys", **options)

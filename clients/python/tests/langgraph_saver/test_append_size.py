@@ -7,7 +7,7 @@ from raftd import Client, InvalidRequest
 from raftd.langgraph import RaftdSaver
 from testbed.cluster import Cluster
 
-from .releases import on_keys, released
+from .releases import LAST_RELEASE, on_keys, released
 from .test_deployments import erase, logs
 from .threads import ENCRYPTED, chat, config, ids, latest, on, put
 
@@ -32,10 +32,10 @@ def client(url):
         yield client
 
 
-def test_values_of_any_size_fit_and_release_0_11_reads_them(client, url, limit, random):
+def test_values_of_any_size_fit_and_the_last_release_reads_them(client, url, limit, random):
     saver = RaftdSaver(client, ttl={"default_ttl": 60})
     near = [max(0, limit * 3 // 4 - random.randrange(1000)) for _ in range(20)]
-    package = released("0.11")
+    package = released(LAST_RELEASE)
     with package.Client(url, timeout=50) as old:
         for number, size in enumerate([10 * limit + 70_000, *near, *random.sample(range(3 * limit), 10)]):
             value = random.randbytes(size)

@@ -1,4 +1,4 @@
-"""What workers of release 0.11, tokens and exports make of logs, and of threads on keys."""
+"""What workers of the last release, tokens and exports make of logs, and of threads on keys."""
 
 import re
 import time
@@ -13,7 +13,7 @@ from raftd import Client, Conflict, Forbidden, RaftdError, SessionDelete
 from raftd.langgraph import RaftdSaver, RaftdStore
 
 from .commands import raftctl
-from .releases import on_keys, released
+from .releases import LAST_RELEASE, on_keys, released
 from .threads import DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
 
@@ -32,6 +32,13 @@ def client(node):
 @pytest.fixture
 def old_saver(old_client):
     return on_keys(old_client)
+
+
+@pytest.fixture
+def last_saver(node):
+    package = released(LAST_RELEASE)
+    with package.Client(node.url, timeout=50) as client:
+        yield package.langgraph.RaftdSaver(client)
 
 
 def logs(client):
@@ -58,7 +65,7 @@ def test_keys_that_are_imported_beside_a_log_are_reported_and_merged(client, old
 
 
 @pytest.mark.nightly(job="frameworks")
-def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client, old_saver, random):
+def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client, old_saver, last_saver, random):
     def work(saver, name, thread):
         acknowledged = []
         for number in range(8):
@@ -77,7 +84,7 @@ def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client
         new_saver = RaftdSaver(client)
         with ThreadPoolExecutor(3) as pool:
             pool.submit(migrate, random.uniform(0, 0.3))
-            workers = [pool.submit(work, *each, thread) for each in [(old_saver, "old"), (new_saver, "new")]]
+            workers = [pool.submit(work, *each, thread) for each in [(last_saver, "old"), (new_saver, "new")]]
         # Each turn of the new worker that overlaps one of the old worker may get a Conflict. This one overlaps none.
         turn(new_saver, "last", on(thread))
         (saver := RaftdSaver(client)).migrate()
@@ -96,9 +103,8 @@ def test_a_cluster_with_tokens_gets_logs_and_a_token_for_keys_still_reads_and_de
         connect(raftd, "narrow") as narrow,
         connect(raftd, "new", rule) as new,
     ):
-        worker = released("0.11").langgraph.RaftdSaver(old)
         for thread in ("thread", "other"):
-            turn(worker, "a", on(thread))
+            turn(on_keys(old), "a", on(thread))
         before = list(new.list("langgraph/"))
         saver = RaftdSaver(narrow)
         for write in (
@@ -111,7 +117,7 @@ def test_a_cluster_with_tokens_gets_logs_and_a_token_for_keys_still_reads_and_de
         assert (len(list(saver.list(None))), list(new.list("langgraph/")), logs(new)) == (6, before, [])
         turn(RaftdSaver(new), "b")
         turn(RaftdSaver(new), "b", on("new"))
-        assert (turn(worker, "c"), logs(new)) == ([*"abc"], ["new", "thread"])
+        assert (turn(RaftdSaver(new), "c"), logs(new)) == ([*"abc"], ["new", "thread"])
         saver.prune(["other"])
         saver.delete_thread("other")
         assert RaftdSaver(new).get_tuple(on("other")) is None
@@ -193,12 +199,13 @@ def test_the_cluster_expires_a_log_that_no_sweeper_reaches(client, monkeypatch):
     assert [entry.key for entry in client.list("langgraph/")] == ["langgraph/layout"]
 
 
-@pytest.mark.parametrize("release", ["0.11", None])
+@pytest.mark.parametrize("release", [LAST_RELEASE, None])
 @pytest.mark.parametrize("removal", ["sweep_ttl", "delete_for_runs", "delete_thread"])
-def test_only_an_explicit_delete_takes_the_replies_along(removal, release, client, old_client, clock):
-    kind = released(release).langgraph.RaftdSaver if release else RaftdSaver
+def test_only_an_explicit_delete_takes_the_replies_along(removal, release, client, node, clock, cleanup):
+    package = released(release) if release else raftd
     put(RaftdSaver(client), config("other"), "1", run="other")
-    saver = kind(old_client if release else client, ttl={"default_ttl": 60})
+    own = cleanup.enter_context(package.Client(node.url, timeout=50))
+    saver = package.langgraph.RaftdSaver(own, ttl={"default_ttl": 60})
     put(saver, config(), "1", run="run")
     (reply := client.session("langgraph/thread/@raftd/replies/r1")).write(set={"timeout": 60, "keep_partial": False})
     clock.minutes += 100 * (removal == "sweep_ttl")

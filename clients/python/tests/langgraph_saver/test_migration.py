@@ -12,7 +12,7 @@ from raftd.langgraph import RaftdSaver
 
 from . import test_released
 from .memory import Cut, MemoryClient
-from .releases import on_keys, released
+from .releases import LAST_RELEASE, on_keys, released, saver_of_release
 from .test_races import check, checkpoint
 from .threads import ENCRYPTED, DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
@@ -47,7 +47,7 @@ def test_the_history_stays_and_the_thread_continues(state, serde, clock):
     before = list(old.list(on()))
     saver = RaftdSaver(client, serde=serde)
     assert [asyncio.run(saver.amigrate()), saver.migrate()] == [1, 0]
-    assert list(saver.list(on())) == list(old.list(on())) == before
+    assert list(saver.list(on())) == list(saver_of_release(LAST_RELEASE, client, serde=serde).list(on())) == before
     assert not any("attachments" in key or "heap" in key for key in client.entries)
     expired = RaftdSaver(MemoryClient(client.entries))
     assert expired.sweep_ttl() == 0
@@ -102,35 +102,23 @@ ACTIONS = {
     "delete": (lambda saver: saver.delete_thread("thread"), []),
     "migrate": (lambda saver: saver.migrate(), ["2", "1"]),
 }
+SAVERS = {"current": RaftdSaver, "last": partial(saver_of_release, LAST_RELEASE)}
 
 
-@pytest.mark.parametrize("release", ["current", "0.11"])
+@pytest.mark.parametrize(("migrator", "caller"), [("current", "current"), ("current", "last"), ("last", "current")])
 @pytest.mark.parametrize("migration_is_slow", [False, True])
 @pytest.mark.parametrize("action", ACTIONS)
-def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, release, entries):
+def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, migrator, caller, entries):
     act, expected = ACTIONS[action]
     for calls in range(200):
         client = MemoryClient(entries)
-
-        def other(client=client):
-            try:
-                act(RaftdSaver(client) if release == "current" else on_keys(client))
-            except released("0.11").Conflict as error:
-                # It has waited in vain, since the migration stands still here.
-                assert migration_is_slow and "migrate()" in str(error)
-                return False
-            return True
-
-        if migration_is_slow:
-            ran = client.interpose(calls, other)
-            RaftdSaver(client).migrate()
-        else:
-            ran = client.interpose(calls, RaftdSaver(client).migrate)
-            other()
+        other = partial(act, SAVERS[caller](client))
+        migrate = SAVERS[migrator](client).migrate
+        slow, fast = (migrate, other) if migration_is_slow else (other, migrate)
+        ran = client.interpose(calls, fast)
+        slow()
         if not ran:
             break
-        if ran == [False]:
-            other()
         history = [check(saved) for saved in RaftdSaver(client).list(on())]
         assert ids(history) == expected, calls
         assert action != "write" or ("other", "own", "late") in history[1].pending_writes
@@ -172,22 +160,24 @@ def test_a_log_without_its_marker_is_read_and_marked_again():
     assert MARKER in client.entries
 
 
-@pytest.mark.parametrize("exclusive", [False, True])
-def test_a_run_of_release_0_11_continues_across_a_migration(exclusive):
-    client = MemoryClient()
-
-    def migrate(_):
-        assert RaftdSaver(client).migrate() == 1
-
-    graph = chain(on_keys(client, exclusive=exclusive), "a", migrate, "b")
-    graph.invoke({"log": []}, on() | {"max_concurrency": 1}, durability="sync")
-    assert is_migrated(client) and RaftdSaver(client).get(on())["channel_values"]["log"] == ["a", "b"]
+@pytest.mark.parametrize(("migrator", "runner"), [("current", "current"), ("current", "last"), ("last", "current")])
+def test_a_run_continues_across_a_migration_at_each_moment(migrator, runner):
+    chain(on_keys(source := MemoryClient()), "a").invoke({"log": []}, on())
+    for calls in range(200):
+        client = MemoryClient(source.entries)
+        ran = client.interpose(calls, SAVERS[migrator](client).migrate)
+        chain(SAVERS[runner](client), "b").invoke({"log": []}, on() | {"max_concurrency": 1}, durability="exit")
+        if not ran:
+            break
+        assert is_migrated(client) and RaftdSaver(client).get(on())["channel_values"]["log"] == ["a", "b"], calls
+    assert 3 < calls < 199
 
 
 @pytest.mark.parametrize("is_new", [False, True])
-def test_a_turn_of_release_0_11_at_each_moment_of_a_first_write(is_new):
+@pytest.mark.parametrize(("slow", "fast"), [("current", "last"), ("last", "current")])
+def test_a_turn_of_another_release_at_each_moment_of_a_first_write(slow, fast, is_new):
     def turn(saver, line):
-        with suppress(Conflict):
+        with suppress(Conflict, released(LAST_RELEASE).Conflict):
             return chain(saver, line).invoke({"log": []}, on() | {"max_concurrency": 1}, durability="exit")
 
     source = MemoryClient()
@@ -195,23 +185,20 @@ def test_a_turn_of_release_0_11_at_each_moment_of_a_first_write(is_new):
         turn(on_keys(source), "first")
     for calls in range(200):
         client = MemoryClient(source.entries)
-        ran = client.interpose(calls, partial(put_line, on_keys(client), "old"))
-        succeeded = turn(RaftdSaver(client), "new")
+        ran = client.interpose(calls, partial(put_line, SAVERS[fast](client), "fast"))
+        succeeded = turn(SAVERS[slow](client), "slow")
         if not ran:
             break
         log = turn(RaftdSaver(client), "last")["log"]
-        assert (("old" in log), ("new" in log), is_migrated(client)) == (ran[0], bool(succeeded), True), calls
+        assert ("fast" in log, "slow" in log, is_migrated(client)) == (True, bool(succeeded), True), calls
         assert is_new or log[0] == "first"
-    assert 3 < calls < 199
+    assert 2 < calls < 199
 
 
 def put_line(saver, line):
-    """Returns False if a migration in progress has made it give up."""
-    with suppress(released("0.11").Conflict):
-        saved = saver.get_tuple(on())
-        old = saved.checkpoint if saved else empty_checkpoint()
-        log = [*old["channel_values"].get("log", []), line]
-        versions = old["channel_versions"] | {"log": saver.get_next_version(old["channel_versions"].get("log"))}
-        new = old | {"id": empty_checkpoint()["id"], "channel_values": {"log": log}, "channel_versions": versions}
-        return bool(saver.put(saved.config if saved else config(), new, {"step": 0}, versions))
-    return False
+    saved = saver.get_tuple(on())
+    old = saved.checkpoint if saved else empty_checkpoint()
+    log = [*old["channel_values"].get("log", []), line]
+    versions = old["channel_versions"] | {"log": saver.get_next_version(old["channel_versions"].get("log"))}
+    new = old | {"id": empty_checkpoint()["id"], "channel_values": {"log": log}, "channel_versions": versions}
+    saver.put(saved.config if saved else config(), new, {"step": 0}, versions)

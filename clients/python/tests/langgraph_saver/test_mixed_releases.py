@@ -1,10 +1,10 @@
-"""Workers of release 0.11 and of this one share a thread."""
+"""Workers of the last release and of this one share a thread."""
 
 import pytest
 from raftd import Client
 from raftd.langgraph import RaftdSaver
 
-from .releases import released
+from .releases import LAST_RELEASE, released
 from .test_deployments import erase
 from .threads import ENCRYPTED, config, latest, on, put
 
@@ -24,15 +24,14 @@ def changed(messages, random):
 @pytest.mark.extended
 @pytest.mark.parametrize("serde", [None, ENCRYPTED], ids=["plain", "encrypted"])
 def test_each_release_reads_and_continues_what_the_other_wrote(serde, node, random, monkeypatch):
-    package = released("0.11")
+    package = released(LAST_RELEASE)
     for name in ("raftd", package.__name__):
         monkeypatch.setattr(f"{name}.langgraph._log.segments.SMALLEST_SEGMENT", 4000)
     with Client(node.url, timeout=50) as client, package.Client(node.url, timeout=50) as old:
         erase(client)
-        RaftdSaver(client).migrate()
         starts = [
             lambda: RaftdSaver(client, serde=serde, exclusive=False),
-            lambda: package.langgraph.RaftdSaver(old, serde=serde),
+            lambda: package.langgraph.RaftdSaver(old, serde=serde, exclusive=False),
         ] * 2
         workers = [start() for start in starts]
         stored = {}

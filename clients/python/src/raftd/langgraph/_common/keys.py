@@ -16,11 +16,11 @@ A thread on keys, as releases up to 0.11 wrote it:
 
 A thread in a log is the session `langgraph/{thread}`, and has only these keys:
 
-    checkpoints/{thread}//0b7040400b704040~      the marker, which is listed before the head
+    checkpoints/{thread}//0b7040400b704040~      empty: the marker, which is listed before the head
     deadlines/{thread}                           when the thread may be swept
     runs/{run}/{thread}//0b704040~               empty: the run made checkpoints in the log
     threads/{thread}/runs/{run}                  empty: the same, for a deletion of the thread
-    layout                                       of no thread: `log` makes releases 0.7 to 0.11 create logs too
+    layout                                       of no thread: some thread has had a log, so listings need their rule
 
 A part whose {number} is `heap` is an empty marker: all the bytes are in the heap that is named like this key.
 Release 0.3 stored a whole checkpoint in the place of its summary, and beside it only writes, parts and runs.

@@ -8,7 +8,7 @@ from functools import partial
 
 from langgraph.checkpoint.base import Checkpoint
 
-from ... import KeyValue, Missing, NotFound, Put, RaftdError, RevisionIs
+from ... import KeyValue, NotFound, Put, RaftdError
 from ..._core.steps import Steps
 from .._common import keys
 from .._common.checkpoints import SavedCheckpoint
@@ -16,7 +16,7 @@ from .._common.keys import Address
 from .._common.steps import Change, Overtaken, apply, read, read_all, read_revisions
 from .._log.appending import Appender, Draft, Value
 from .._log.codec import Codec, Typed
-from .._log.committing import MARKER, Expiry, append, new_writer
+from .._log.committing import Expiry, append, new_writer
 from .._log.entries import CHECKPOINT, WRITES, Record, now
 from .._log.ownership import ForeignLog
 from .._log.reading import Reader
@@ -42,14 +42,14 @@ def threads_on_keys(among: Iterable[str] | None) -> Steps[list[str]]:
 
 
 def migrate(thread: str, codec: Codec, sizes: Sizes) -> Steps[None]:
-    """Creates the log with its marker, which stops writes to the keys. Then it appends what the log lacks in one write,
-    and deletes the keys. Wherever it is interrupted, the thread can be read, and its next write completes the rest."""
+    """Creates the log with its marker, appends what the log lacks in one write, and deletes the keys. Wherever it is
+    interrupted, the thread can be read, and its next write completes the rest."""
     if (yield from read_tail(thread)).is_foreign:
         raise ForeignLog.of(thread)
     try:
         yield from in_deletion_turn(thread, sizes.part, partial(_migrate, codec, sizes))
     except Exception:
-        # Older clients can then continue on the keys.
+        # With the marker gone, a token for keys alone can read the thread again.
         with suppress(RaftdError):
             yield from delete_if_empty(thread, sizes.part)
         raise
@@ -73,13 +73,11 @@ def _migrate(codec: Codec, sizes: Sizes, turn: Turn) -> Steps[None]:
     if not tail.revision:
         tail = yield from append(tail, Appender(tail.segment, codec, sizes), None, tail.writer)
     elif not (yield from read(keys.marker_key(thread))):
-        yield from apply(Change([Put(keys.marker_key(thread), MARKER)]))
+        yield from apply(Change([Put(keys.marker_key(thread), b"")]))
     writer, deadline = yield from read_marks(thread)
     if not is_copied(tail, writer):
         yield from _copy(tail, writer, deadline, codec, sizes)
-    # Older clients ignore the marker in some calls, but each of their writes puts this key.
-    unwritten = RevisionIs(writer.key, writer.revision) if writer else Missing(keys.writer_key(thread))
-    yield from delete_thread(turn if turn.is_delete_only else replace(turn, conditions=[*turn.conditions, unwritten]))
+    yield from delete_thread(turn)
 
 
 def _copy(tail: Tail, writer: KeyValue | None, deadline: KeyValue | None, codec: Codec, sizes: Sizes) -> Steps[None]:

@@ -25,8 +25,6 @@ from .tails import Tail, read_tail
 
 T = TypeVar("T")
 
-MARKER = b'{"needs_raftd_0.4":2}\n'
-"""Clients up to 0.6 read it first, and reject it as the work of a newer client."""
 LOGS = b"log"
 """The value of the layout key."""
 LONGEST_TTL = 100 * 365 * 86400
@@ -61,7 +59,7 @@ def append(tail: Tail, appender: Appender, expiry: Expiry | None, writer: tuple[
         yield from apply_all([Change([put]) for put in puts], appender.sizes.part)
         puts = []
     if not (tail.revision and tail.is_marked):
-        puts += [Put(keys.marker_key(thread), MARKER), Put(keys.LAYOUT_KEY, LOGS)]
+        puts += [Put(keys.marker_key(thread), b""), Put(keys.LAYOUT_KEY, LOGS)]
         if len(keys.log_name(thread)) == keys.LONGEST_NAME:
             state["thread"] = keys.encoded(thread)
     write.set = state

@@ -1,8 +1,8 @@
 """Where a thread is stored.
 
 Every write goes to the thread's log. Releases up to 0.11 also stored threads in keys. Such a thread is read in place,
-and its first write migrates it. The write that creates a log also puts the thread's marker, which stops older clients
-from writing to the keys.
+and its first write migrates it. The write that creates a log also puts the thread's marker, by which a reader of the
+keys learns of a migration, and raftctl and the web page find the log.
 """
 
 from __future__ import annotations
@@ -71,13 +71,8 @@ class Layouts:
         return repeated(once, _busy(thread))
 
     def append(self, tail: Tail, appender: Appender, expiry: Expiry | None, writer: tuple[str, int]) -> Steps[None]:
-        """For an operation of `write`. A write to a log cannot depend on keys, so an older client may just have begun
-        the thread there. The new log, which nobody could read, is then deleted."""
-        written = yield from append(tail, appender, expiry, writer)
-        if not tail.revision and (yield from _read_keys(tail.thread))[0]:
-            yield from delete_log(tail.thread, written.revision, self._sizes.part)
-            raise Overtaken
-        self.tails.put(written)
+        """For an operation of `write`."""
+        self.tails.put((yield from append(tail, appender, expiry, writer)))
 
     def remove(
         self, thread: str, codec: Codec, on_keys: Callable[[], Steps[None]], on_log: Callable[[Tail], Steps[None]]
@@ -187,6 +182,6 @@ def _busy(thread: str) -> Conflict:
 
 def _both(thread: str) -> Conflict:
     return Conflict(
-        f"thread {thread} has checkpoints both in keys and in a session log: an older client has written to it or has "
-        "not completed its migration, or one of the two was imported. Nothing is lost: saver.migrate() merges them."
+        f"thread {thread} has checkpoints both in keys and in a session log, as after an import of one of the "
+        "two. Nothing is lost: saver.migrate() merges them."
     )

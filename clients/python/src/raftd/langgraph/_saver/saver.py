@@ -16,20 +16,19 @@ from langgraph.checkpoint.base import (
 from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import TTLConfig
 
-from ... import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, Put, RaftdError
+from ... import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, RaftdError
 from ..._adapters.fence import Fence
 from ..._core.cluster import Cluster
 from ..._core.steps import Steps
 from .._common.internals import is_read_for_resume
-from .._common.keys import LAYOUT_KEY, LOGS_PREFIX, Address
+from .._common.keys import LOGS_PREFIX, Address
 from .._common.runner import Runner
-from .._common.steps import PART_SIZE, Change, apply
+from .._common.steps import PART_SIZE
 from .._common.sweeper import Sweeper, seconds
 from .._common.versions import next_version
 from .._legacy_keys.deleting import checkpoints_of_run
 from .._legacy_keys.migration import delete_if_empty, migrate, threads_on_keys
 from .._log.codec import Codec
-from .._log.committing import LOGS
 from .._log.ownership import thread_info
 from .._log.sizes import Sizes
 from .guarding import GUARD, RunGuard, guarded_settings
@@ -235,8 +234,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def migrate(self, thread_ids: Sequence[str] | None = None) -> int:
         """Moves all threads on keys into logs, or only these, without waiting for their next write. Returns how many it
-        has moved. Workers of an earlier release then create logs too. It can be repeated, and graphs may run
-        meanwhile. It cannot be undone."""
+        has moved. It can be repeated, and graphs may run meanwhile. It cannot be undone."""
         threads = self._runner.run(self._begin_migration(thread_ids))
         failures: dict[str, RaftdError] = {}
         for thread in threads:
@@ -281,7 +279,6 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         chosen = None if thread_ids is None else [*_names(thread_ids)]
         # It raises Forbidden before anything is changed, if the token lacks the rule for logs.
         yield from thread_info(chosen[0] if chosen else "probe")
-        yield from apply(Change([Put(LAYOUT_KEY, LOGS)]))
         return (yield from threads_on_keys(chosen))
 
     def _migrate(self, thread: str, failures: dict[str, RaftdError]) -> Steps[None]:
