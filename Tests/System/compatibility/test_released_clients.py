@@ -3,12 +3,11 @@ documented behaviour with the current ones. The release's client-tests.toml list
 
 import shutil
 import warnings
-from itertools import product
 from pathlib import Path
 from uuid import uuid4
 
 import pytest
-from testbed.history import check_out, released_programs, releases
+from testbed.history import check_out, releases
 from testbed.packages import require
 from testbed.programs import REPOSITORY
 
@@ -19,10 +18,6 @@ RELEASE = list(releases())[-1]
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "client.test.js"], "own": ["test_feed.py"]}
 GROUPS = {"agent_sdks/test_file_applications.py": "applications", "copying/test_manual.py": "benchmarks"}
-OLDER_BINARIES = {"langgraph_saver/test_store_changes.py": "0.10"}
-"""The files that run an older release. It is built beforehand, since a build can exceed their tests' time limit."""
-MOVED_MODULES = {"_attempts": "_core.failover", "_keys": "_kv.keys", "_sse": "_http.sse", "_survey": "_core.survey"}
-"""The private modules that the release's fixtures use, with their current names."""
 NIGHTLY = pytest.mark.nightly(job="upgrades")
 CASES = [
     *(pytest.param(each, files, id=f"short-{each}", marks=pytest.mark.extended) for each, files in SHORT.items()),
@@ -36,16 +31,10 @@ def prepare(release, clients, folder):
     # It would reject .venv as soon as a pinned version has changed.
     packages = checkout / "Tests/Testbed/testbed/packages.py"
     packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
-    # The release's fixtures repeat flags to override them.
-    shutil.copy(REPOSITORY / "Tests/Testbed/testbed/node.py", checkout / "Tests/Testbed/testbed")
     if clients == "current":
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)
             shutil.copytree(REPOSITORY / path, checkout / path)
-        for file, (old, new) in product(checkout.glob("clients/python/tests/**/*.py"), MOVED_MODULES.items()):
-            file.write_text(file.read_text().replace(f"raftd.{old}", f"raftd.{new}"))
-        # Its automatic fixtures patch private names.
-        (checkout / "clients/python/tests/langgraph_saver/conftest.py").unlink()
     return checkout
 
 
@@ -81,9 +70,6 @@ def test_exactly_the_listed_tests_fail(clients, patterns, tmp_path):
     # The release's own `require` installs nothing.
     for file in GROUPS.keys() & files:
         require(GROUPS[file])
-    for file in OLDER_BINARIES.keys() & files:
-        binaries = released_programs(OLDER_BINARIES[file]).raftd.parent
-        shutil.copytree(binaries, checkout / ".build/released" / binaries.name)
     omitted = {file for suite in suites.SUITES.values() for file in suites.find(checkout, suite)} - set(files)
     listed = [each for each in expectations.load(RELEASE, own_clients=clients == "own") if each.file not in omitted]
     found = violations(checkout, files, listed)

@@ -214,6 +214,6 @@ def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, mo
             machines.start(timeout=60)
 
     restart_after(hold)
-    assert [node.status(timeout=60)["held_format"] for node in machines.nodes] == [9] * 3
+    assert [node.status(timeout=60)["held_format"] for node in machines.nodes] == [10] * 3
     restart_after(finish)
-    eventually("format 10", lambda: all((node.status() or {}).get("log_format") == 10 for node in machines.nodes))
+    eventually("format 11", lambda: all((node.status() or {}).get("log_format") == 11 for node in machines.nodes))

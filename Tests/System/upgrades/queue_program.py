@@ -23,11 +23,12 @@ async def main(role: str, urls: list[str]) -> None:
             print("added", name, flush=True)
 
         async def handle(job: Any) -> None:
+            assert job.data == {"for": job.id}
             if role == "old" and job.id == "hangs":
                 await asyncio.Event().wait()
             if role == "old" and job.id == "fails":
                 raise raftd.ReplyError("only a new worker can run it")
-            await client.put(f"done/{job.id}", job.data["for"], lease=job.lease)
+            await client.put(f"done/{job.id}", role, lease=job.lease)
 
         match role:
             case "produce":
@@ -38,14 +39,14 @@ async def main(role: str, urls: list[str]) -> None:
                     await add(f"load-{next(numbers)}")
                     await asyncio.sleep(0.05)
             case "late":
+                async for failed in queue.failed():
+                    await failed.retry()
                 await add("waits")
                 await add("delayed", delay=2)
             case "old":
                 await queue.work(handle, concurrency=4, stop=stop, grace=0.5)
             case "new":
-                async for failed in queue.failed():
-                    await failed.retry()
-                await queue.work(handle, concurrency=4, until_empty=True)
+                await queue.work(handle, concurrency=4, stop=stop)
 
 
 if __name__ == "__main__":

@@ -73,7 +73,6 @@ def put_heap(node: Node) -> Answer:
 
 
 def add_job(node: Node) -> Answer:
-    """A write that needs the newest format."""
     return api(node).ask("POST", "/v1/queues/upgrade/jobs", json={"jobs": [{"id": "job", "data": None}]})
 
 

@@ -3,6 +3,7 @@
 import json
 import shutil
 
+import pytest
 from testbed.history import DIRECTORIES
 from testbed.support.callers import api
 from testbed.support.commands import output_of
@@ -35,8 +36,7 @@ def test_a_held_cluster_is_healthy_and_upgrades_once_the_setting_is_removed(star
     assert health["format_hold"] in cluster.status_table()
     for node in cluster.nodes:
         assert api(node).put(node.node_id, "value").status == 201
-        rejected = add_job(node)
-        assert (rejected.status, rejected.code) == (503, "upgrade_pending") and "--max-format" in rejected.text
+        assert add_job(node).status == 200
         assert directory_format(node) == HELD_FORMAT
 
     for node in cluster.nodes:
@@ -45,7 +45,7 @@ def test_a_held_cluster_is_healthy_and_upgrades_once_the_setting_is_removed(star
     wait_format(cluster.nodes, NEWEST_FORMAT)
     for node in cluster.nodes:
         assert (directory_format(node), node.status(timeout=60)["format_hold"]) == (NEWEST_FORMAT, None)
-    assert add_job(first).status == 200
+    assert first.get("/v1/queues/upgrade").json()["waiting"] == 1
 
 
 def test_a_hold_never_lowers_the_format(node):
@@ -55,7 +55,8 @@ def test_a_hold_never_lowers_the_format(node):
     assert directory_format(node) == NEWEST_FORMAT and add_job(node).status == 200
 
 
-def test_a_hold_at_a_format_that_is_only_replayed_changes_no_file(new_cluster, tmp_path):
+@pytest.mark.parametrize("disk_format", [8, 9])
+def test_a_hold_at_a_format_that_is_only_replayed_changes_no_file(new_cluster, tmp_path, disk_format):
     shutil.unpack_archive(DIRECTORIES / "0.11-held-at-8.tar.xz", tmp_path)
     node = new_cluster().nodes[0]
 
@@ -63,7 +64,7 @@ def test_a_hold_at_a_format_that_is_only_replayed_changes_no_file(new_cluster, t
         return {path: path.read_bytes() for path in node.directory.rglob("*") if path.is_file() and path.name != "LOCK"}
 
     before = files()
-    node.start("--max-format=8")
+    node.start(f"--max-format={disk_format}")
     assert node.wait_stopped(timeout=60) == 64 and "--max-format" in node.logged
     assert files() == before
 

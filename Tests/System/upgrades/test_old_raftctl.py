@@ -7,7 +7,7 @@ from testbed.support.commands import output_of, run
 from testbed.support.waiting import eventually
 from testbed.timings import HANG_SECONDS
 
-from .rolling import LAST_RELEASE, NEWEST_FORMAT, Plan, add_job, wait_format
+from .rolling import HELD_FORMAT, LAST_RELEASE, NEWEST_FORMAT, Plan, add_job, wait_format
 
 pytestmark = [
     pytest.mark.nightly(job="upgrades", short=True),
@@ -23,7 +23,15 @@ def expect_restored_job(raftctl, programs, folder, *source):
         assert node.get("/v1/queues/upgrade").json()["waiting"] == 1
 
 
-def test_its_backups_of_the_newest_format_are_restored(plan, old, programs, node, tmp_path):
+def test_it_rejects_the_newest_format_and_leaves_no_file(plan, old, node, tmp_path):
+    wait_format([node], NEWEST_FORMAT)
+    rejected = run(old.raftctl, "backup", tmp_path / "backup", "--endpoints", node.url)
+    assert rejected.status != 0 and "upgrade this binary" in rejected.output, rejected.output
+    assert not (tmp_path / "backup").exists()
+
+
+def test_its_backups_of_the_held_format_are_restored(plan, old, programs, started_node, tmp_path):
+    node = started_node(f"--max-format={HELD_FORMAT}")
     assert add_job(node).status == 200
     output_of(old.raftctl, "backup", tmp_path / "backup", "--endpoints", node.url)
     for name, raftctl in (("old", old.raftctl), ("new", programs.raftctl)):
@@ -47,9 +55,8 @@ def test_its_shipper_reports_only_what_can_be_restored(plan, old, programs, old_
     for node in cluster.nodes:
         cluster.restart(node, programs.raftd, HANG_SECONDS)
     wait_format(cluster.nodes, NEWEST_FORMAT)
-    # The log could not be replayed onto this backup.
     rejected = run(*backup)
-    assert rejected.status != 0 and "upgrade raftctl" in rejected.output, rejected.output
+    assert rejected.status != 0 and "upgrade this binary" in rejected.output, rejected.output
     wait_shipped(add_job(first))
     expect_restored_job(
         programs.raftctl, programs, tmp_path / "restored", "--repo", tmp_path / "repository", "--latest"

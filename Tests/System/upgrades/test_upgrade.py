@@ -12,6 +12,7 @@ from .mixed_load import MixedLoad
 from .rolling import (
     CONTENTS,
     HEAP,
+    HELD_FORMAT,
     LAST_RELEASE,
     NEWEST_FORMAT,
     Plan,
@@ -56,9 +57,9 @@ def test_a_rolling_upgrade_loses_nothing(plan, old, programs, old_cluster, clean
     with Load(cluster, cluster.nodes, clients=8, rate=400, seed=plan.seed) as load:
         for node, binaries in [(first, programs), (second, programs), (first, old), (first, programs)]:
             restart(node, binaries)
+        assert add_job(first).status == 200
         if old != programs:
-            response = add_job(first)
-            assert (response.status, response.code) == (503, "upgrade_pending") and third.node_id in response.text
+            assert [node.status(timeout=60)["log_format"] for node in cluster.nodes] == [HELD_FORMAT] * 3
         restart(third, programs)
         wait_format(cluster.nodes, NEWEST_FORMAT)
         assert put_heap(first).status == 201

@@ -1,4 +1,4 @@
-"""The workers of the last release run through an upgrade, and then new workers finish their queue."""
+"""The workers of the last release run through an upgrade, and then share their queue with a new one."""
 
 import os
 import re
@@ -56,19 +56,17 @@ def test_new_workers_finish_the_jobs_of_old_ones(plan, programs, old_cluster, sp
         wait_format(cluster.nodes, limit or NEWEST_FORMAT)
         wait_progress()
 
+    assert "fails" in keys("queues/upgrade/failed/")
+    new = start("new")
+    eventually("the new worker to finish a job", lambda: "new" in keys("done/").values())
     stop(stopped)
-    eventually("the other worker to hold the job", lambda: "hangs" in keys("queues/upgrade/live/running/"))
     killed.process.kill()
     stop(producer)
     late = start("late")
     assert late.wait(HANG_SECONDS) == 0, late.output
-    states = {state for key in keys("queues/upgrade/") for state in key.split("/")[:2]}
-    assert {"ready", "delayed", "failed"} <= states
-
-    new = start("new")
-    assert new.wait(HANG_SECONDS) == 0, new.output
-    added = re.findall(r"(?m)^added (\S+)", producer.output + late.output)
-    assert keys("done/") == {name: name for name in added}
-    # Only another old worker would delete the slots of the killed one.
-    eventually("the old workers' keys to expire", lambda: all("/live/slots/" in key for key in keys("queues/")))
+    added = set(re.findall(r"(?m)^added (\S+)", producer.output + late.output))
+    eventually("all jobs to be done", lambda: keys("done/").keys() == added)
+    stop(new)
+    assert [keys("done/")[name] for name in ("hangs", "fails", "waits", "delayed")] == ["new"] * 4
+    eventually("the queue's keys to be deleted", lambda: not keys("queues/"))
     agreement(cluster, cluster.nodes)

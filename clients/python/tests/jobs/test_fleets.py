@@ -12,7 +12,9 @@ from guide import queue_rules
 from raftd import AsyncClient, AsyncQueue, Forbidden, Job, Put, RaftdError
 from replies import LONG, shown
 from secured import Closed
+from servers import VERSION, Request, Response, forward, serving
 from testbed.cluster import Cluster
+from testbed.node import Node
 from testbed.programs import Programs
 
 from .support import drained, run_all, until, worker
@@ -154,26 +156,40 @@ def test_a_cluster_that_replies_have_filled_answers_them(programs: Programs, tmp
         asyncio.run(main(cluster.nodes[0].url))
 
 
-def test_a_worker_waits_for_format_10(programs: Programs, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_a_queue_works_in_a_held_format_and_across_the_upgrade(programs: Programs, tmp_path: Path) -> None:
     async def main(cluster: Cluster) -> None:
         started: asyncio.Queue[Job] = asyncio.Queue()
         node = cluster.nodes[0]
         async with asyncio.timeout(LONG), AsyncClient(node.url, timeout=50) as client:
             queue = client.queue("q")
-            await client.session("chat").reply("r").start(job=queue.job("stored"))
-            with node.client(node.client_port, LONG) as http:
-                rejected = http.request("DELETE", "/v1/queues/q/jobs/a")
-            assert (rejected.status, rejected.json()["code"]) == (503, "upgrade_pending")
+            await queue.add("cancelled", id="a")
+            assert await queue.cancel("a")
             async with worker(queue, started.put):
-                await until(lambda: asyncio.sleep(0, "format 10" in caplog.text))
-                assert (await queue.stats()).waiting == 1
-                node.arguments.remove("--max-format=9")
+                await queue.add("held")
+                assert (await started.get()).data == "held"
+                await until(lambda: drained(queue))
+                node.arguments.remove("--max-format=10")
                 cluster.restart(node)
-                assert (await started.get()).data == "stored"
+                await queue.add("upgraded")
+                assert (await started.get()).data == "upgraded"
 
-    with Cluster.on_free_ports(programs, tmp_path, ["--max-format=9"], count=1) as cluster:
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-format=10"], count=1) as cluster:
         cluster.start()
         asyncio.run(main(cluster))
+
+
+async def test_a_worker_waits_while_an_upgrade_blocks_writes(node: Node, caplog: pytest.LogCaptureFixture) -> None:
+    def respond(request: Request) -> Response:
+        if request.path.endswith("/claim") and "finish the upgrade" not in caplog.text:
+            return Response(503, VERSION, b'{"error": "finish the upgrade", "code": "upgrade_pending"}')
+        return forward(request, node.url)
+
+    started: asyncio.Queue[Job] = asyncio.Queue()
+    with serving(respond) as url:
+        async with AsyncClient(url, timeout=50) as client:
+            await (queue := client.queue(uuid4().hex)).add("stored")
+            async with worker(queue, started.put):
+                assert (await started.get()).data == "stored"
 
 
 def test_the_token_rules(closed: Closed) -> None:
