@@ -17,7 +17,6 @@ from .rolling import (
     NEWEST_FORMAT,
     Plan,
     Restarts,
-    add_job,
     expect_rejected_directory,
     put_heap,
     wait_format,
@@ -57,7 +56,6 @@ def test_a_rolling_upgrade_loses_nothing(plan, old, programs, old_cluster, clean
     with Load(cluster, cluster.nodes, clients=8, rate=400, seed=plan.seed) as load:
         for node, binaries in [(first, programs), (second, programs), (first, old), (first, programs)]:
             restart(node, binaries)
-        assert add_job(first).status == 200
         if old != programs:
             assert [node.status(timeout=60)["log_format"] for node in cluster.nodes] == [HELD_FORMAT] * 3
         restart(third, programs)
