@@ -7,9 +7,9 @@ extension Unicode.Scalar {
     public var compatibilityDecomposition: [Unicode.Scalar] {
         // The longest one, of U+FDFA, has 18 scalars.
         var parts = [Int32](repeating: 0, count: 18)
-        let options = utf8proc_option_t(UTF8PROC_DECOMPOSE.rawValue | UTF8PROC_COMPAT.rawValue)
-        // Safe: the function writes at most `parts.count` elements.
-        let count = unsafe utf8proc_decompose_char(Int32(value), &parts, parts.count, options, nil)
+        let options = UTF8PROC_DECOMPOSE.rawValue | UTF8PROC_COMPAT.rawValue
+        // Safe: the function writes at most `parts.count` elements. The type of its options differs in utf8proc 2.12.
+        let count = unsafe utf8proc_decompose_char(Int32(value), &parts, parts.count, .init(options), nil)
         return parts.prefix(count).compactMap { Unicode.Scalar(UInt32($0)) }
     }
 }

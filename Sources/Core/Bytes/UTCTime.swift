@@ -1,28 +1,28 @@
-import FoundationEssentials
-
 /// Points in time as text, in UTC and the Gregorian calendar.
 public enum UTCTime {
     private static let secondsADay: UInt64 = 86_400
-    private static let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
     /// RFC 3339 with milliseconds, such as `2026-01-02T03:04:05.678Z`; years beyond 9999 have more digits.
+    ///
+    /// The names of backups have this text, so it must not depend on how a library rounds.
     /// - Parameter milliseconds: since 1970, without leap seconds.
     public static func text(milliseconds: UInt64) -> String {
-        // The style truncates, and the nearest `Double` may be below the exact time.
-        style.format(Date(timeIntervalSince1970: (Double(milliseconds) + 0.5) / 1000))
+        var quoted: [UInt8] = []
+        appendQuoted(milliseconds: milliseconds, to: &quoted)
+        return String(decoding: quoted.dropFirst().dropLast(), as: UTF8.self)
     }
 
-    /// Appends ``text(milliseconds:)`` as a JSON string. Foundation's formatter would add 50 % to a read of 50 entries.
+    /// Appends ``text(milliseconds:)`` as a JSON string.
     static func appendQuoted(milliseconds: UInt64, to json: inout [UInt8]) {
         let seconds = milliseconds / 1000
         let (year, month, day) = date(daysSince1970: seconds / secondsADay)
-        guard year <= 9999 else { return json += "\"\(text(milliseconds: milliseconds))\"".utf8 }
-        json.append(atMost: 26) { output in
+        // The largest year has nine digits.
+        json.append(atMost: 31) { output in
             @inline(__always) func field(_ separator: StaticString, _ number: UInt64, digitCount: Int = 2) {
                 output.append(separator)
                 output.appendDecimal(number, digitCount: digitCount)
             }
-            field("\"", year, digitCount: 4)
+            field("\"", year, digitCount: year <= 9999 ? 4 : String(year).utf8.count)
             field("-", month)
             field("-", day)
             field("T", seconds / 3600 % 24)

@@ -1,3 +1,5 @@
+import Bytes
+
 extension Repository {
     /// - Throws: also if there is no backup, unless the location is known to be an empty repository.
     public func catalog() throws -> Catalog {
@@ -17,6 +19,22 @@ extension Repository {
     }
 
     public func finishedBackups() throws -> Set<BackupID> { BackupID.finished(in: try store.list(.backups)) }
+
+    /// The reason why the chunks that the backups need are unknown: an index has a name that is no ``BackupID``.
+    /// Interrupted uploads and files with other contents are not indexes.
+    func unknownIndex(among indexes: Listing) throws -> String? {
+        var names: [String] = []
+        let unknown: Listing = indexes.filter { BackupID($0.key) == nil && !$0.key.hasSuffix(".partial") }
+        try store.readListed(unknown, in: .indexes) { name, source in
+            if BackupIndex.isIndex(try source.readAll()) { names.append(name) }
+        }
+        return names.min().map {
+            """
+            \(Folder.indexes)/\(Printable.text($0)) in \(location) is the index of a backup, but this raftctl cannot \
+            parse its name. Restore its original name, use the raftctl that wrote it, or delete it
+            """
+        }
+    }
 
     /// Called if parts of a backup are missing, so that a concurrent prune is not taken for damage.
     public func checkIsKept(_ id: BackupID) throws {

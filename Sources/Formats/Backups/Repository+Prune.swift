@@ -26,7 +26,7 @@ extension Repository {
     ///   - history: limits that removal to one history.
     ///   - spared: the caller's own new backup, which is kept in any case.
     ///   - now: Unix time in milliseconds.
-    /// - Throws: before it removes anything, if the index of a kept backup is damaged.
+    /// - Throws: before it removes anything, if the index of a kept backup is damaged, or an index has an unknown name.
     public func prune(
         _ retention: Retention?, of selection: BackupSelection, history: UInt64? = nil, sparing spared: BackupID? = nil,
         now: UInt64,
@@ -34,6 +34,7 @@ extension Repository {
     ) throws -> PruneResult {
         progress("listing \(location)")
         let found = try Survey(of: self)
+        if let reason = try unknownIndex(among: found.indexes) { throw BackupFailure("nothing was pruned: \(reason)") }
         let plan = try planPrune(retention, of: selection, history: history, sparing: spared, now: now, found)
         let expired: Set<BackupID> = plan.expired
         let finished: [BackupID] = found.catalog.finished.map(\.id)
@@ -248,8 +249,13 @@ extension Repository {
                 """)
         }
         var needed: Set<ChunkObject> = []
+        let indexes: Listing = try store.list(.indexes)
+        if let reason = try unknownIndex(among: indexes) {
+            try store.remove([list], in: .deletions)
+            throw BackupFailure("no chunks were pruned: \(reason)")
+        }
         // discarded: only the objects matter
-        _ = try readIndexes(try store.list(.indexes), except: examined, into: &needed)
+        _ = try readIndexes(indexes, except: examined, into: &needed)
         var garbage: Listing = candidates
         for object in needed { garbage[object.name] = nil }
         progress("deleting \(garbage.count) chunk\(garbage.count == 1 ? "" : "s")")

@@ -27,6 +27,8 @@ public struct Verification: Sendable {
     public let verifiedBytes: UInt64
     /// See ``Inventory/conflict``.
     public let conflicts: [ClusterID: String]
+    /// Describes an index whose name cannot be parsed, so that its backup was not checked; `nil` if there is none.
+    public let unknownIndex: String?
 }
 
 extension Repository {
@@ -84,7 +86,8 @@ extension Repository {
         guard !backups.isEmpty else { throw BackupFailure("the backups were pruned while they were verified: retry") }
         return Verification(
             backups: backups, unfinished: catalog.unfinished.filter(selection.includes), verifiedBytes: verifiedBytes,
-            conflicts: inventories.reduce(into: [:]) { $0[$1.cluster] = $1.conflict })
+            conflicts: inventories.reduce(into: [:]) { $0[$1.cluster] = $1.conflict },
+            unknownIndex: try unknownIndex(among: store.list(.indexes)))
     }
 
     /// The end of a chain is no damage: the shipper was down, or is still running.

@@ -47,6 +47,21 @@ import Tiers
         #expect(bucket.objects == before)
     }
 
+    @Test(arguments: [("Z_", "+00_"), ("_", "-"), ("T", "t")])
+    func anIndexWithAnUnknownNameStopsAPruneAndFailsVerify(old: String, new: String) throws {
+        try source.backUp([1], to: repository)
+        let name = try #require(bucket[.indexes].keys.first)
+        let renamed = name.replacing(old, with: new)
+        try source.backUp([2], to: repository)
+        for folder in [Folder.backups, .snapshots, .indexes] {
+            bucket[folder][renamed] = bucket[folder].removeValue(forKey: name)
+        }
+        let before = Folder.allCases.map { bucket[$0] }
+        let failure = #expect(throws: BackupFailure.self) { try repository.prune(keeping: 100) }
+        #expect(failure?.description.contains(renamed) == true && Folder.allCases.map { bucket[$0] } == before)
+        #expect(try repository.verify(BackupSelection()).unknownIndex?.contains(renamed) == true)
+    }
+
     @Test func foreignFilesAreLeftAlone() throws {
         try source.backUp([1], to: repository)
         for folder in Folder.allCases { bucket[folder]["notes.txt"] = [1] }

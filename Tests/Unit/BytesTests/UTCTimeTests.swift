@@ -13,15 +13,19 @@ import Testing
         #expect(UTCTime.milliseconds(text).map(UTCTime.text(milliseconds:)) == expected)
     }
 
-    /// Foundation truncates the fraction, and the JSON writer has its own formatter.
-    @Test(arguments: [0, 1_709_251_199_500, 253_402_300_799_500] as [UInt64])
-    func bothFormattersWriteEveryMillisecondExactly(start: UInt64) {
+    @Test(arguments: [0, 1_709_251_199_500, 253_402_300_799_000] as [UInt64])
+    func everyMillisecondIsWrittenExactly(start: UInt64) {
         for time in start..<start + 1000 {
             var json = JSONWriter()
             json.value(unixMilliseconds: time)
             #expect(json.bytes == Array("\"\(UTCTime.text(milliseconds: time))\"".utf8))
-            #expect(UInt64(String(decoding: json.bytes.suffix(5).prefix(3), as: UTF8.self)) == time % 1000)
+            #expect(UTCTime.milliseconds(UTCTime.text(milliseconds: time)) == time)
         }
+    }
+
+    @Test func lateYearsHaveMoreDigits() {
+        #expect(UTCTime.text(milliseconds: 253_402_300_800_001) == "10000-01-01T00:00:00.001Z")
+        #expect(UTCTime.text(milliseconds: .max) == "584556019-04-03T14:25:51.615Z")
     }
 
     @Test(arguments: [

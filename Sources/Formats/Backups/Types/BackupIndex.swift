@@ -48,6 +48,9 @@ enum BackupIndex {
         return writer.bytes + SHA256.digest(writer.bytes)
     }
 
+    /// True if the bytes begin like an index of any version.
+    static func isIndex(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic.dropLast()) }
+
     /// - Returns: `nil` if the index is corrupt or partly written.
     /// - Throws: if it is intact but of another format.
     static func decode(_ bytes: [UInt8]) throws -> [ChunkObject]? {

@@ -31,6 +31,7 @@ struct VerificationReport {
         return [
             "ok": .bool(failure == nil), "verified_bytes": JSONValue(result.verifiedBytes), "backups": .array(backups),
             "conflicts": .array(result.conflicts.values.sorted().map(JSONValue.string)),
+            "unknown_index": result.unknownIndex.map(JSONValue.string) ?? .null,
         ]
     }
 
@@ -65,6 +66,7 @@ struct VerificationReport {
                 "the log in \(location) is damaged after \(ShownText.count(brokenLogs, "backup")): \(logAdvice)"
             )
         }
+        if let reason = result.unknownIndex { return ToolFailure(reason) }
         guard partialCount > 0 else { return nil }
         return ToolFailure(
             "partial in \(location): \(partialCount) of \(total). Check raftctl status, or accept them with --allow-missing-contents"
