@@ -8,6 +8,13 @@ extension Trouble {
                 """)
     }
 
+    /// - Parameter reason: why the node cannot use the files that its flags name.
+    public static func certificatesNotLoaded(_ name: String, reason: String) -> Trouble {
+        Trouble(
+            .degraded, "\(name) keeps its previous certificates, since it cannot load its files: \(reason).",
+            cure: "Correct the files before you restart \(name); they are reloaded automatically")
+    }
+
     public static func oneWay(_ name: String) -> Trouble {
         Trouble(
             .degraded, "\(name) is unreachable, although it is running and reaches the leader.",

@@ -22,6 +22,8 @@ public struct NodeCertificates: Sendable {
     public private(set) var nextRevocationList: Int64?
     /// A hash of all files, to notice that one has changed.
     private let digest: [UInt8]
+    /// The same of `--cluster-ca` and `--cluster-cert`.
+    private let clusterDigest: [UInt8]
     /// When they were made, in seconds since 1970; nil if the node has issued none.
     private var issuedAt: Int64?
 
@@ -35,11 +37,14 @@ public struct NodeCertificates: Sendable {
     }
 
     /// Reads the files, and issues what is to be issued.
-    /// - Parameter now: seconds since 1970.
-    /// - Throws: for a file that cannot be read or used.
-    public init(for options: Options, now: Int64) throws(StartFailure) {
+    /// - Parameters:
+    ///   - now: seconds since 1970.
+    ///   - present: the certificates in use, at a reload.
+    /// - Throws: for a file that cannot be read or used, or a certificate that the other nodes would reject.
+    public init(for options: Options, replacing present: NodeCertificates? = nil, now: Int64) throws(StartFailure) {
         let files = try Files(options.security)
         digest = files.digest
+        clusterDigest = files.clusterDigest
         let authority = try files.authority.map { (file) throws(StartFailure) in
             try file.use { (pem) throws(TLSError) in try CertificateAuthority(pem: pem) }
         }
@@ -52,7 +57,12 @@ public struct NodeCertificates: Sendable {
             issuedAt = now
         }
         if let authority, options.cluster != nil {
-            try useBetweenNodes(authority, try files.clusterKey(of: options.nodeID) ?? issued, options.security)
+            guard let key = try files.clusterKey(of: options.nodeID) ?? issued else {
+                throw NodeCertificates.withoutKey(options.security, "a node")
+            }
+            try useBetweenNodes(authority, key)
+            // Files that have expired in use must not keep the client port from getting new ones.
+            if clusterDigest != present?.clusterDigest { try verifyAsPeer(key, options.security, now: now) }
         }
         let clients = try files.clientAuthority?.use { (pem) throws(TLSError) in try CertificateAuthority(pem: pem) }
         if let clients, let authority, clients.certificates.contains(where: authority.certificates.contains) {
@@ -67,12 +77,24 @@ public struct NodeCertificates: Sendable {
             guard let issued else { throw NodeCertificates.withoutKey(options.security, "--http-cert auto") }
             try useForClients(issued, clients)
         }
+        if let present { try checkExpiry(against: present, now: now) }
     }
 
-    private mutating func useBetweenNodes(
-        _ authority: CertificateAuthority, _ key: CertifiedKey?, _ options: SecurityOptions
-    ) throws(StartFailure) {
-        guard let key else { throw NodeCertificates.withoutKey(options, "a node") }
+    private func verifyAsPeer(_ key: CertifiedKey, _ options: SecurityOptions, now: Int64) throws(StartFailure) {
+        do throws(TLSError) {
+            try peers?.verifyAsPeer(key, now: now)
+        } catch {
+            let what =
+                options.clusterCertificate.isEmpty ? "the certificate that --cluster-ca issues" : "--cluster-cert"
+            throw StartFailure(
+                """
+                the other nodes would reject \(what): \(error). A node needs a valid certificate for client and \
+                server authentication, followed by any intermediate CAs that lead to --cluster-ca
+                """)
+        }
+    }
+
+    private mutating func useBetweenNodes(_ authority: CertificateAuthority, _ key: CertifiedKey) throws(StartFailure) {
         // Whoever has the authority's key can make a fresh certificate: then expiry would protect from nothing, and only stop the cluster.
         let checksTime = !authority.canIssue
         (clusterPort, peers) = try NodeCertificates.usable("the certificate of this node") { () throws(TLSError) in
@@ -123,7 +145,7 @@ public struct NodeCertificates: Sendable {
     }
 
     /// - Throws: if a port had an expired certificate with these, and has a valid one with the present ones.
-    public func checkExpiry(against present: NodeCertificates, now: Int64) throws(StartFailure) {
+    func checkExpiry(against present: NodeCertificates, now: Int64) throws(StartFailure) {
         let valid = present.expiries.filter { $0.time > now }.map(\.port)
         guard let expired = expiries.first(where: { $0.time <= now && valid.contains($0.port) }) else { return }
         throw StartFailure("\(expired.subject) has expired")
@@ -162,11 +184,11 @@ public struct NodeCertificates: Sendable {
             }
         }
 
-        var digest: [UInt8] {
-            SHA256.digest(
-                ([authority, clientAuthority].compactMap(\.self) + cluster + client).flatMap {
-                    SHA256.digest($0.contents)
-                })
+        var digest: [UInt8] { Files.digest(of: [authority, clientAuthority].compactMap(\.self) + cluster + client) }
+        var clusterDigest: [UInt8] { Files.digest(of: [authority].compactMap(\.self) + cluster) }
+
+        private static func digest(of files: [File]) -> [UInt8] {
+            SHA256.digest(files.flatMap { SHA256.digest($0.contents) })
         }
 
         /// - Throws: also if the certificate is another node's: no other node would answer to it.

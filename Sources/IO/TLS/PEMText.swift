@@ -7,14 +7,23 @@ struct PEMText {
     private(set) var revocationLists: [RevocationList] = []
 
     init(_ bytes: [UInt8]) throws(TLSError) {
-        // OpenSSL would silently skip such a block, which may be a revocation list.
-        let lines = bytes.split(separator: UInt8(ascii: "\n")).filter { $0.first == 0x20 || $0.first == 0x09 }
-        guard !lines.contains(where: { $0.drop { $0 <= 0x20 }.starts(with: "-----BEGIN ".utf8) }) else {
-            throw TLSError("a PEM block is indented: remove the white space before its lines")
-        }
         let buffer = try Buffer(bytes)
         clearErrors()
-        while let block = try Block(from: buffer) { try add(block) }
+        var count = 0
+        while let block = try Block(from: buffer) {
+            try add(block)
+            count += 1
+        }
+        // OpenSSL silently skips a block whose first line it does not recognize, which may be a revocation list.
+        let present = max(
+            bytes.ranges(of: Array("-----BEGIN".utf8)).count, bytes.ranges(of: Array("-----END".utf8)).count)
+        guard count >= present else {
+            throw TLSError(
+                """
+                only \(count) of its \(present) PEM blocks can be read: a -----BEGIN line is indented, follows other \
+                text or a byte order mark, or ends without LF
+                """)
+        }
     }
 
     private mutating func add(_ block: borrowing Block) throws(TLSError) {

@@ -20,6 +20,36 @@ func judgeCertificate(isValid: Int32, verification: OpaquePointer?) -> Int32 {
     return 0
 }
 
+extension TLSContext {
+    /// Checks a key as peers with these settings would: as a client's certificate, and as a server's.
+    /// - Parameter now: seconds since 1970. It has no effect if the settings ignore the time.
+    /// - Throws: the reason why they would reject it.
+    public func verifyAsPeer(_ key: CertifiedKey, now: Int64) throws(TLSError) {
+        let chain = OPENSSL_sk_new_null()
+        defer { OPENSSL_sk_free(chain) }
+        for x509 in key.chain { OPENSSL_sk_push(chain, UnsafeRawPointer(x509.pointer)) }
+        let flags = X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(settings.pointer))
+        for purpose in ["ssl_client", "ssl_server"] {
+            clearErrors()
+            let verification = X509_STORE_CTX_new()
+            defer { X509_STORE_CTX_free(verification) }
+            let store = SSL_CTX_get_cert_store(settings.pointer)
+            try check(X509_STORE_CTX_init(verification, store, key.x509.pointer, chain), "verify a certificate")
+            try check(X509_STORE_CTX_set_default(verification, purpose), "verify a certificate")
+            X509_STORE_CTX_set_flags(verification, flags)
+            X509_VERIFY_PARAM_set_auth_level(
+                X509_STORE_CTX_get0_param(verification), SSL_CTX_get_security_level(settings.pointer))
+            if flags & UInt(X509_V_FLAG_NO_CHECK_TIME) == 0 { X509_STORE_CTX_set_time(verification, 0, time_t(now)) }
+            X509_STORE_CTX_set_verify_cb(verification, judgeCertificate)
+            guard X509_verify_cert(verification) == 1 else {
+                throw rejection(
+                    X509_STORE_CTX_get_error(verification), of: X509_STORE_CTX_get_current_cert(verification),
+                    serverName: nil)
+            }
+        }
+    }
+}
+
 /// The reason for which a peer's certificate is refused, for an operator.
 /// - Parameter fault: one of OpenSSL's `X509_V_ERR_` numbers.
 private func rejection(_ fault: Int32, of x509: OpaquePointer?, serverName: String?) -> TLSError {

@@ -46,6 +46,7 @@ final class NodeRuntime {
                     })
             }
             server.certificates = certificates
+            driver.certificates = certificates
         }
         driver.onExit = { [stdio] in stdio?.restoreModes() }
         driver.hasReaders = { [calls = server.openCalls, isStdio = stdio != nil] in isStdio || calls.count > 0 }

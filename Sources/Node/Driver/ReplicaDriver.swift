@@ -48,6 +48,7 @@ final class ReplicaDriver: ReplicaAccess {
     var setup: NodeSetup?
     var requiresTokens: Bool = false
     var recorder: MachineRecorder?
+    weak var certificates: CertificateReload?
     /// The last poll of each host that ships the log or stands by.
     var shippers: [(host: String, time: Instant)] = []
     /// The state that a snapshot has replaced, until a worker frees it.

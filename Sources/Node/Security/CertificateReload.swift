@@ -1,4 +1,5 @@
 import API
+import Diagnostics
 import Logging
 import Reactor
 import Startup
@@ -7,6 +8,8 @@ import Startup
 /// while they are being replaced, change nothing.
 final class CertificateReload {
     private static let checkMilliseconds: UInt64 = 60_000
+    /// The interval after a failure, so that the health status follows a correction soon.
+    private static let retryMilliseconds: UInt64 = 2_000
     private static let warningSeconds: Int64 = 30 * 86_400
     private static let errorDays: Int64 = 7
 
@@ -39,6 +42,9 @@ final class CertificateReload {
         warnOfExpiry()
     }
 
+    /// Not `nil` while the files cannot be loaded.
+    var trouble: Trouble? { lastFailure.map { .certificatesNotLoaded(options.nodeID, reason: $0.message) } }
+
     /// Looks for changes.
     func check() {
         let (options, current) = (options, certificates)
@@ -66,9 +72,7 @@ final class CertificateReload {
         Result { () throws(StartFailure) in
             let now = Int64(WallClock.milliseconds / 1000)
             guard try current.isOutdated(for: options, now: now) else { return nil }
-            let new = try NodeCertificates(for: options, now: now)
-            try new.checkExpiry(against: current, now: now)
-            return new
+            return try NodeCertificates(for: options, replacing: current, now: now)
         }
     }
 
@@ -88,6 +92,7 @@ final class CertificateReload {
                 logger.warning("reload failed, and the certificates are unchanged: \(failure)")
             }
             lastFailure = failure
+            timer?.start(afterMilliseconds: Self.retryMilliseconds, repeatingMilliseconds: Self.checkMilliseconds)
         }
     }
 

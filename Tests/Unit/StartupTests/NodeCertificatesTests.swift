@@ -26,11 +26,11 @@ import Testing
         return try readFiles()
     }
 
-    private func readFiles() throws -> NodeCertificates {
+    private func readFiles(replacing present: NodeCertificates? = nil, now: Int64 = now) throws -> NodeCertificates {
         let line = """
             --cluster-port 1 --http-port 2 --node-id n1 --cluster-ca \(folder.at("ca.pem")) --cluster-cert \(folder.at("n1.pem"))
             """
-        return try NodeCertificates(for: options(line), now: Self.now)
+        return try NodeCertificates(for: options(line), replacing: present, now: now)
     }
 
     /// All nodes would refuse this one.
@@ -38,6 +38,42 @@ import Testing
         #expect(throws: Never.self) { try certificates(["n1"], days: 1) }
         let refused = #expect(throws: StartFailure.self) { try certificates(["n2"], days: 1) }
         #expect(refused?.message.contains("--cluster-cert is for n2, not for n1") == true)
+    }
+
+    @Test func aCertificateThatPeersWouldRejectIsNotLoaded() throws {
+        func failure(now: Int64 = Self.now) -> String {
+            #expect(throws: StartFailure.self) { try readFiles(now: now) }?.message ?? ""
+        }
+        let present = try certificates(["n1"], days: 10)
+        #expect(failure(now: Self.now + 11 * Self.day).contains("has expired"))
+        #expect(failure(now: Self.now - 30 * Self.day).contains("not valid yet"))
+        // Files that have expired in use do not stop the reload of others.
+        #expect(throws: Never.self) { try readFiles(replacing: present, now: Self.now + 11 * Self.day) }
+        try folder.write(ShortAuthority.node, to: "n1.pem")
+        #expect(failure().contains("not trusted"))
+        #expect(throws: StartFailure.self) { try readFiles(replacing: present) }
+    }
+
+    @Test(arguments: [
+        ("", false), ("--cluster-ca ca.pem --insecure", false), ("--require-tokens", false),
+        ("--cluster-ca ca.pem", true),
+    ])
+    func theClusterTokenOfMCPJSNeedsASecuredPort(flags: String, starts: Bool) throws {
+        let environment = ["MCP_V8_CLUSTER_TOKEN": "secret"]
+        let line = "--http-port 2 \(flags)"
+        #expect(throws: Never.self) { try options(line, environment: environment) }
+        #expect(throws: Never.self) {
+            try options("--cluster-port 1 \(line)", environment: ["MCP_V8_CLUSTER_TOKEN": ""])
+        }
+        let text: String
+        if case .run(let read) = parse("--cluster-port 1 \(line)", environment: environment) {
+            text = read.warnings.joined()
+            #expect(starts)
+        } else {
+            text = "\(parse("--cluster-port 1 \(line)", environment: environment))"
+            #expect(!starts && text.contains("--cluster-ca"))
+        }
+        #expect(text.contains("MCP_V8_CLUSTER_TOKEN") && !text.contains("secret"))
     }
 
     @Test func theAuthorityMayEndBeforeTheCertificate() throws {

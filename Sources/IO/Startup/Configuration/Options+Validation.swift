@@ -65,7 +65,8 @@ extension Options {
         let data = try settings.dataPath(nodeID: nodeID, isMember: settings[.clusterPort] != nil)
         dataRoot = data.root
         configurationPath = try settings.path(.config)
-        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self)
+        let tokenWarning = try security.checkClusterToken(settings)
+        literalWarnings = [data.warning, Self.sessionLogWarning(settings), tokenWarning].compactMap(\.self)
         unknownVariables = try settings.unknownVariables()
 
         cluster = try ClusterOptions(settings, nodeID: nodeID)

@@ -50,4 +50,22 @@ public struct SecurityOptions: Sendable, Equatable {
                 "needs --cluster-ca, whose key issues the certificate: give both, or a certificate file")
         }
     }
+
+    /// Checks for the variable with which mcp-js protects its cluster port. raftd does not use it.
+    /// - Returns: a warning if it is set, and operators' requests may need no token.
+    /// - Throws: if it is set, and the port accepts nodes without a certificate.
+    func checkClusterToken(_ settings: Settings) throws(StartFailure) -> String? {
+        let name = "MCP_V8_CLUSTER_TOKEN"
+        guard settings[.clusterPort] != nil, settings.surroundings.variable(name)?.isEmpty == false else { return nil }
+        guard hasTLS(onClientPort: false) else {
+            throw StartFailure(
+                """
+                \(name) is set, but raftd does not use it, so the cluster port would be unprotected: give \
+                --cluster-ca without --insecure, and create a token (docs/operations/security.md). To run without \
+                protection, unset the variable
+                """, status: .usage)
+        }
+        return requiresTokens
+            ? nil : "\(name) is ignored: joins and leaves need a token only after raftctl token create"
+    }
 }
