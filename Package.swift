@@ -188,7 +188,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
-                "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "EtcdAPI",
+                "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI",
                 "History",
             ],
             path: "Tests/Simulator/Simulation", swiftSettings: pure),
@@ -285,8 +285,8 @@ let package = Package(
         .testTarget(
             name: "StartupTests",
             dependencies: [
-                "Raft", "DataFiles", "PeerProtocol", "Formation", "StateMachine", "Members", "Replica", "HTTP", "TLS",
-                "Reactor", "Storage", "Startup", "Tiers", "Fixtures",
+                "Raft", "DataFiles", "PeerProtocol", "Formation", "StateMachine", "Diagnostics", "Members", "Replica",
+                "HTTP", "TLS", "Reactor", "Storage", "Startup", "Tiers", "Fixtures",
             ], path: "Tests/Unit/StartupTests", swiftSettings: features),
         .testTarget(
             name: "NodeTests",

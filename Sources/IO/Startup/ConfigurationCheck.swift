@@ -18,7 +18,8 @@ public enum ConfigurationCheck {
             _ = try NodeCertificates(for: options, now: now)
         }
         let path = try options.dataRoot.find(options.directoryName)
-        let warnings = options.warnings + (try DataDirectory.check(path, options))
+        let link = [options.dataRoot.strayLink(options.directoryName, besides: path)].compactMap(\.self)
+        let warnings = options.warnings + link + (try DataDirectory.check(path, options))
         let data = try DataDirectory.hasData(at: path) ? "has its data in" : "would start empty in"
         return warnings.map { "warning: \($0)" }
             + ["The configuration is valid. \(options.nodeID) \(data) \(Printable.text(path))."]

@@ -39,9 +39,9 @@ public enum PrivateFolder {
         guard rmdir(path) == 0 else { throw DiskFailure(operation: "remove", path: path, code: errno) }
     }
 
-    /// Removes everything in a folder.
-    public static func clear(_ path: String) throws(DiskFailure) {
-        for name in try FolderListing.names(in: path) {
+    /// Removes everything in a folder, or the entries with the selected names.
+    public static func clear(_ path: String, where isSelected: (String) -> Bool = { _ in true }) throws(DiskFailure) {
+        for name in try FolderListing.names(in: path) where isSelected(name) {
             let child = "\(path)/\(name)"
             if unlink(child) == 0 { continue }
             guard errno == EISDIR else { throw DiskFailure(operation: "remove", path: child, code: errno) }

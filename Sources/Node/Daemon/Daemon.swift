@@ -3,6 +3,7 @@ import Bytes
 import Chunks
 import Console
 import DataFiles
+import Diagnostics
 import Glibc
 import HTTP
 import Logging
@@ -46,7 +47,7 @@ public enum Daemon {
         let logger = log.logger
         let limit = try ConnectionLimit(
             requested: options.maxConnections, descriptorLimit: Descriptors.raiseLimit())
-        let directory = try DataDirectory(for: options)
+        let directory = try DataDirectory(for: options) { logger.log(level: $0.level.logged, "\($0.message)") }
         for warning in options.warnings + directory.warnings { logger.warning("\(warning)") }
 
         let loop = try Result { () throws(ReactorError) in try EventLoop() }.mapError { StartFailure("\($0)") }.get()

@@ -84,11 +84,7 @@ extension ReplicaDriver {
     /// Writes a line to the log, and keeps it for `/v1/cluster`.
     /// - Parameter id: see ``NodeEvent/id``.
     func note(_ level: Report.Level, _ message: String, id: String? = nil) {
-        switch level {
-        case .info: log.logger.info("\(message)")
-        case .warning: log.logger.warning("\(message)")
-        case .error: log.logger.error("\(message)")
-        }
+        log.logger.log(level: level.logged, "\(message)")
         events.append(NodeEvent(time: WallClock.milliseconds, level: level, message: message, id: id))
         if events.count > ReplicaDriver.maximumEvents { events.removeFirst() }
     }

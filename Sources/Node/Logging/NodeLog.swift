@@ -1,3 +1,4 @@
+import Diagnostics
 import Glibc
 import Logging
 import Startup
@@ -91,5 +92,16 @@ struct RateLimit {
         }
         defer { (next, skipped) = (now + interval, 0) }
         return skipped
+    }
+}
+
+extension Report.Level {
+    /// The same level in the log.
+    var logged: Logger.Level {
+        switch self {
+        case .info: .info
+        case .warning: .warning
+        case .error: .error
+        }
     }
 }

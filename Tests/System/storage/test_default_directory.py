@@ -13,6 +13,7 @@ from testbed.support.callers import api
 from testbed.support.commands import run, shared_library
 from testbed.support.healing import until_served
 from testbed.support.nodes import PATIENCE, start
+from testbed.support.waiting import eventually, wait_logged
 
 pytestmark = pytest.mark.root
 
@@ -39,11 +40,21 @@ class Machine:
         self.tmp.mkdir(parents=True)
         self.home.mkdir()
         self.mounts = [(programs.raftd.parent, "/mnt"), (self.home, "/srv"), (self.tmp, "/tmp")]
+        self.commands = []
+        """Run before each program, after the mounts."""
+        self.user = ""
 
     @property
     def launcher(self):
-        mounts = "; ".join(f"mount --rbind '{source}' {target}" for source, target in self.mounts)
-        return ("unshare", "--mount", "sh", "-ec", f'{mounts}; cd /; HOME=/srv exec "$@"', "sh")
+        mounts = [f"mount --rbind '{source}' {target}" for source, target in self.mounts]
+        script = "; ".join([*mounts, *self.commands, "cd /", f'HOME=/srv exec {self.user} "$@"'])
+        return ("unshare", "--mount", "sh", "-ec", script, "sh")
+
+    def cover(self, folder, kind):
+        """Gives each later process an empty tmpfs there, or an overlay on what is there, as a new container has."""
+        layers = "mount -t tmpfs none /media; mkdir /media/upper /media/work"
+        overlay = f"-o lowerdir={folder},upperdir=/media/upper,workdir=/media/work,redirect_dir=off"
+        self.commands += [layers, f"mount -t {kind} {overlay if kind == 'overlay' else ''} none {folder}"]
 
     def node(self, *flags, is_member=True):
         cluster, client = free_ports(2)
@@ -114,6 +125,73 @@ def test_a_mount_point_is_used_in_place(machine, mounted):
     assert list(volume.rglob("FORMAT")) and not machine.new_root.exists()
 
 
+@pytest.fixture
+def on_disk(machine):
+    """A machine whose folders are on neither a tmpfs nor an overlay."""
+    if run("stat", "-fc%T", machine.folder).output.strip() in ("tmpfs", "overlayfs"):
+        pytest.skip("the test's folder must be on a disk")
+    return machine
+
+
+@pytest.mark.parametrize("kind", ["overlay", "tmpfs"])
+@pytest.mark.parametrize("before", ["nothing", "data", "link"])
+def test_a_volume_at_tmp_outlasts_the_home(on_disk, new_node, kind, before):
+    machine = on_disk
+    machine.cover("/srv", kind)
+    if before == "data":
+        store(original := new_node())
+        shutil.copytree(original.directory, machine.old_root / "sessions")
+    else:
+        if before == "link":
+            machine.old_root.mkdir()
+            (machine.old_root / "sessions").symlink_to("/srv/.local/state/raftd/sessions")
+        store(node := machine.node(is_member=False))
+        assert ("no longer exists" in node.logged) == (before == "link")
+    for _ in range(2):
+        expect_stored(machine.node(is_member=False))
+    assert (machine.old_root / "sessions/FORMAT").exists()
+    assert "paid" in machine.run("/mnt/raftctl", "inspect", "--data=order").output
+
+
+def test_a_volume_below_the_home_is_used(on_disk):
+    (on_disk.tmp / "volume").mkdir()
+    on_disk.cover("/srv", "tmpfs")
+    on_disk.commands.append("mkdir /srv/.local; mount --bind /tmp/volume /srv/.local")
+    store(on_disk.node())
+    assert (on_disk.tmp / "volume/state/raftd/cluster-node1/FORMAT").exists()
+
+
+def test_data_in_a_containers_home_stays_in_use(on_disk):
+    store(on_disk.node())
+    on_disk.reboot()
+    on_disk.cover("/srv", "overlay")
+    expect_stored(node := on_disk.node())
+    assert "is lost with the container" in node.logged
+
+
+@pytest.mark.parametrize("obstacle", ["layer", "group"])
+def test_a_move_needs_neither_a_rename_nor_the_group(on_disk, new_node, obstacle):
+    store(original := new_node())
+    shutil.copytree(original.directory, on_disk.old_root / "sessions")
+    if obstacle == "layer":
+        on_disk.cover("/tmp", "overlay")
+    else:
+        assert run("chown", "-R", "65534:4242", on_disk.tmp, on_disk.home).status == 0
+        on_disk.user = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    expect_stored(node := on_disk.node(is_member=False))
+    assert f"moving {DEFAULT}/sessions to /srv/.local/state/raftd/sessions" in node.logged
+    assert (on_disk.new_root / "sessions/FORMAT").stat().st_mode & 0o777 == 0o600
+
+
+def test_another_home_does_not_hide_the_data(machine):
+    store(node := machine.node())
+    (machine.home / "other").mkdir()
+    for more in [], ["--check-config"]:
+        status, output = machine.run("env", "HOME=/srv/other", *node.arguments, *more)
+        assert status == 1 and "/srv/.local/state/raftd/cluster-node1" in output and "/srv/other/.local" in output
+    expect_stored(node)
+
+
 def test_a_crash_at_any_step_of_the_move_loses_nothing(tmp_path, programs, cleanup, new_node, random):
     store(original := new_node())
     library = shared_library(CRASH, tmp_path)
@@ -139,7 +217,9 @@ def test_a_crash_at_any_step_of_the_move_loses_nothing(tmp_path, programs, clean
 def test_a_move_to_a_full_disk_changes_nothing(machine, new_node):
     store(original := new_node())
     shutil.copytree(original.directory, machine.old_root / "sessions")
-    small = "mount -t tmpfs -o size=16k none /srv; /mnt/raftd || ls -A /srv/.local/state/raftd"
+    # The data moves to a home in memory only if /tmp is in memory too.
+    small = f"""mount --bind /tmp /media; mount -t tmpfs none /tmp; mv /media/mcp-v8-sessions /tmp
+        mount -t tmpfs -o size=16k none /srv; /mnt/raftd || ls -A /srv/.local/state/raftd; mv {DEFAULT} /media"""
     output = machine.run("sh", "-ec", small).output
     assert output.endswith("free up disk space\n"), output
     expect_stored(machine.node(is_member=False))
@@ -157,3 +237,16 @@ def test_only_a_stopped_single_node_with_data_keeps_its_neighbour_from_starting(
     assert machine.run(*renamed.arguments, "--check-config", "--join=127.0.0.1:1").status == 0
     start(member)
     assert machine.run(*renamed.arguments, "--check-config").status == 0
+
+
+def test_a_removed_member_does_not_keep_its_neighbour_from_starting(machine):
+    first, second = machine.node(), machine.node("--node-id=node2")
+    store(first)
+    start(first, second)
+    change = {"node_id": "node2", "addr": second.cluster_address}
+    eventually("the join", lambda: first.administer("/raft/join", change).status == 200)
+    eventually("the data", lambda: second.is_ready and api(second).get("order").status == 200)
+    eventually("the leave", lambda: first.administer("/raft/leave", {"node_id": "node2"}).status == 200)
+    wait_logged(second, "node2 was removed")
+    second.stop()
+    assert machine.run(*machine.node("--node-id=node3").arguments, "--check-config").status == 0

@@ -1,4 +1,5 @@
 public import DataFiles
+public import Diagnostics
 import Glibc
 public import Raft
 public import Storage
@@ -21,13 +22,17 @@ public final class DataDirectory {
     private let lock: DirectoryLock
 
     /// Creates the directory if necessary, locks it, and reads or writes its `FORMAT`.
-    /// - Parameter lockWaitMilliseconds: nil for the default of the mode.
+    /// - Parameters:
+    ///   - lockWaitMilliseconds: nil for the default of the mode.
+    ///   - report: logs a change under the default path when it happens, since a later step may fail.
     /// - Throws: exit 65 for damage, 1 for everything else.
-    public init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
+    public init(
+        for options: Options, lockWaitMilliseconds: UInt64? = nil, report: (Report) -> Void = { _ in }
+    ) throws(StartFailure) {
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
         let lockWait: UInt64 = lockWaitMilliseconds ?? (isMember ? 100 : 5000)
-        path = try options.dataRoot.settle(options.directoryName, lockWaitMilliseconds: lockWait)
+        path = try options.dataRoot.settle(options.directoryName, lockWaitMilliseconds: lockWait, report: report)
         let neighbours: [String] = try Self.check(path, options)
         record = options.configurationPath.map(MachineRecord.init).flatMap { $0.exists ? $0 : nil }
         let folder = try DataFolder(making: path)
@@ -43,7 +48,7 @@ public final class DataDirectory {
         _ = flock(root.descriptor, LOCK_SH | LOCK_NB)
         let (modes, place) = try DiskFailure.atStart { () throws(DiskFailure) in
             try folder.makeFolders()
-            return try (folder.tighten(), folder.placeWarnings())
+            return try (folder.tighten(), folder.placeWarnings(isDefault: options.dataRoot.isDefault))
         }
         isTemporary = !place.isEmpty
         format = try FormatFileStore(directory: path).format(nodeID: options.nodeID)

@@ -1,11 +1,13 @@
 import Bytes
+import Diagnostics
 import Glibc
 import Storage
 
 /// The value of `--data-dir`, and the places of the nodes' directories that follow from it.
 ///
 /// The default path is under `/tmp`, which the system empties. So its directories are in the user's home, and the path
-/// only has links to them. The exceptions are a mount point and the user's own link, which are used in place.
+/// only has links to them. The path is used in place if it is a mount point or the user's own link, or if it outlasts
+/// the home, as in a container with a volume at `/tmp`.
 public struct DataRoot: Sendable, Equatable {
     public static let defaultPath: String = "/tmp/mcp-v8-sessions"
     /// Relative to the home directory. `XDG_STATE_HOME` is ignored, since MCP clients do not pass it on.
@@ -30,19 +32,46 @@ public struct DataRoot: Sendable, Equatable {
     }
 
     /// The present path of a node's directory, which need not exist. Changes nothing.
-    /// - Throws: if two places have data, or there is no usable home.
+    /// - Throws: if two places have data, another home has it, or there is no usable home.
     public func find(_ name: String) throws(StartFailure) -> String {
         if let inPlace = try inPlace(name) { return inPlace }
-        return try move(of: name).currentPath()
+        try checkOtherHome(name)
+        return try outlastsHome(name) ? "\(path)/\(name)" : move(of: name).currentPath()
     }
 
     /// The final path of a node's directory. Data that is still under the default path moves there first.
-    /// - Parameter lockWaitMilliseconds: the time to wait for a process that still uses that data.
-    func settle(_ name: String, lockWaitMilliseconds: UInt64) throws(StartFailure) -> String {
+    /// - Parameters:
+    ///   - lockWaitMilliseconds: the time to wait for a process that still uses that data.
+    ///   - report: gets each move, and a link that leads to other data or none.
+    func settle(_ name: String, lockWaitMilliseconds: UInt64, report: (Report) -> Void) throws(StartFailure) -> String {
         if let inPlace = try inPlace(name) { return inPlace }
+        try checkOtherHome(name)
+        func reportLink(besides directory: String) {
+            if let warning = strayLink(name, besides: directory) { report(Report(level: .warning, message: warning)) }
+        }
+        // If the folder cannot be created, another user may just have done so, and its owner is checked again.
+        if try outlastsHome(name), try mkdir(path, PrivateFolder.mode) == 0 ? true : outlastsHome(name) {
+            let given: String = "\(path)/\(name)"
+            reportLink(besides: given)
+            // discarded: `DataFolder` rejects a link that is left
+            if linkedDirectory(name) != nil { _ = unlink(given) }
+            return given
+        }
         let move: DirectoryMove = try move(of: name)
-        try move.run(lockWaitMilliseconds: lockWaitMilliseconds)
+        reportLink(besides: move.target)
+        try move.run(lockWaitMilliseconds: lockWaitMilliseconds) { report(Report(level: .info, message: $0)) }
         return move.target
+    }
+
+    /// A warning if raftd's own link for a node leads to a missing directory, or to data that is not in `directory`.
+    func strayLink(_ name: String, besides directory: String) -> String? {
+        guard isDefault, !isRootInPlace, let linked = linkedDirectory(name) else { return nil }
+        let link: String = "\(path)/\(name) leads to \(Printable.text(linked))"
+        guard let resolved = Mounts.resolved(linked) else {
+            return "\(link), which no longer exists. Unless it was moved or removed on purpose, its data is lost"
+        }
+        guard DirectoryMove.hasData(resolved), resolved != Mounts.resolved(directory) else { return nil }
+        return "\(link), which has other data than \(Printable.text(directory)). This node uses the latter"
     }
 
     /// Makes the default path lead to a directory in the home.
@@ -95,6 +124,46 @@ public struct DataRoot: Sendable, Equatable {
             throw StartFailure("\(given) is a link to a missing directory: mount or create that, or remove the link")
         }
         return resolved
+    }
+
+    /// True if the directory belongs under the default path, since the home would be lost sooner and has no data.
+    /// - Throws: if that is so, but the place is another user's.
+    private func outlastsHome(_ name: String) throws(StartFailure) -> Bool {
+        let given: String = "\(path)/\(name)"
+        guard let folderInHome, Mounts.isEphemeral("\(folderInHome)/\(name)"), !Mounts.isEphemeral(path),
+            !DirectoryMove(name: name, from: path, to: folderInHome).hasArrived
+        else { return false }
+        guard Self.status(path) == nil || isTrusted, Self.status(given)?.st_uid ?? user == user else {
+            throw StartFailure(
+                """
+                \(Printable.text(folderInHome)) is in memory or in a container's own layer, and \(given) belongs to \
+                another user: run raftd as that user, or set --data-dir to a directory on persistent storage
+                """)
+        }
+        return true
+    }
+
+    /// The directory in a home to which this user's raftd has linked the default path.
+    private func linkedDirectory(_ name: String) -> String? {
+        let link: String = "\(path)/\(name)"
+        guard isTrusted, Self.status(link)?.st_uid == user, Self.isLinkToHome(link, name) else { return nil }
+        return Self.target(of: link)
+    }
+
+    /// - Throws: if the link leads to a home that has data or cannot be read, and this home has none.
+    private func checkOtherHome(_ name: String) throws(StartFailure) {
+        func hasData(_ folder: String) -> Bool { DirectoryMove(name: name, from: nil, to: folder).hasArrived }
+        guard let linked = linkedDirectory(name), case let other = PrivateFolder.parent(of: linked),
+            other != folderInHome, folderInHome.map(hasData) != true,
+            hasData(other) || access(linked, F_OK) != 0 && errno == EACCES
+        else { return }
+        let own: String = folderInHome.map { Printable.text("\($0)/\(name)") } ?? "this user's home"
+        throw StartFailure(
+            """
+            \(path)/\(name) leads to this node's data in \(Printable.text(linked)), but with the present HOME the \
+            node would start empty in \(own). To use that data, give --data-dir \(Printable.text(other)). To start \
+            empty, remove the link
+            """)
     }
 
     private func move(of name: String) throws(StartFailure) -> DirectoryMove {

@@ -1,5 +1,6 @@
 import Bytes
 import DataFiles
+import Diagnostics
 import Formation
 import Glibc
 import HTTP
@@ -22,7 +23,8 @@ public struct ForcedRecovery {
     public init(options: RecoverOptions, say: @escaping (String) -> Void) throws(StartFailure) {
         let name: String = NodeDirectory.name(memberID: options.nodeID)
         let root: DataRoot = options.dataRoot
-        path = try options.isConfirmed ? root.settle(name, lockWaitMilliseconds: 0) : root.find(name)
+        path =
+            try options.isConfirmed ? root.settle(name, lockWaitMilliseconds: 0) { say($0.message) } : root.find(name)
         self.options = options
         self.say = say
     }

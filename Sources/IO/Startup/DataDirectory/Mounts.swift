@@ -17,6 +17,20 @@ enum Mounts {
             || table.split(separator: "\n").contains { $0.split(separator: " ").dropFirst(4).first == place[...] }
     }
 
+    /// The types of file systems whose contents are lost with a restart of the machine.
+    static let memoryTypes: Set<Substring> = ["tmpfs", "ramfs"]
+    /// The types of a container's own layer, which is lost with the container.
+    static let layerTypes: Set<Substring> = ["overlay", "fuse.fuse-overlayfs"]
+
+    /// True if a directory at this absolute path is, or would be created, in memory or in a container's own layer.
+    static func isEphemeral(_ path: String) -> Bool {
+        var existing: String = path
+        var status = stat()
+        while stat(existing, &status) != 0, existing != "/" { existing = PrivateFolder.parent(of: existing) }
+        guard let type = fileSystemType(of: UInt64(status.st_dev), in: table) else { return false }
+        return memoryTypes.contains(type) || layerTypes.contains(type)
+    }
+
     /// The type of a file system, such as `ext4`; `nil` if it is unknown.
     /// - Parameters:
     ///   - device: the device number from `stat`.

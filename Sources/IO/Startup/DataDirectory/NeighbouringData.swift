@@ -33,7 +33,8 @@ enum NeighbouringData {
     private static func isSingleNodeWithData(_ path: String, _ nodeID: String) -> Bool {
         // discarded: a directory that cannot be read only gets the warning
         guard let stored = try? Survivor(path: path, nodeID: nodeID) else { return false }
-        return stored.configuration.members.count == 1 && stored.state.contentBytes > 0
+        // The configuration of a removed member has only the others.
+        return stored.configuration.members.map(\.name) == [nodeID] && stored.state.contentBytes > 0
             && !DirectoryLock.isHeld(directory: path)
     }
 

@@ -1,3 +1,4 @@
+import Diagnostics
 import Foundation
 import Raft
 import StateMachine
@@ -26,7 +27,14 @@ import Testing
     }
 
     private func settle(_ root: DataRoot? = nil) throws -> String {
-        try (root ?? self.root()).settle(name, lockWaitMilliseconds: 0)
+        try (root ?? self.root()).settle(name, lockWaitMilliseconds: 0) { _ in }
+    }
+
+    /// The lines that a start logs.
+    private func log() throws -> [String] {
+        var lines: [String] = []
+        _ = try root().settle(name, lockWaitMilliseconds: 0) { lines.append($0.message) }
+        return lines
     }
 
     private func rejection(_ root: DataRoot? = nil) -> String {
@@ -58,7 +66,7 @@ import Testing
         let lock = try DirectoryLock(directory: old, root: OpenFile(old, fullPath: old, flags: O_RDONLY))
         #expect(rejection().contains("is in use"))
         _ = consume lock
-        #expect(try settle() == new)
+        #expect(try log().count { $0.hasPrefix("moving ") } == 3 && settle() == new && log().isEmpty)
         #expect(names.map { format(at: folder.at("home/.local/state/raftd/\($0)")) } == stored)
         #expect(try PrivateFolder.names(in: folder.at("tmp")) == ["cluster-n10"])
     }
@@ -89,14 +97,30 @@ import Testing
         #expect(rejection().contains("link to a missing directory"))
     }
 
-    @Test func eachHomeHasItsOwnData() throws {
+    @Test(arguments: ["", ".recovering"]) func dataInAnotherHomeIsNotHidden(suffix: String) throws {
         try PrivateFolder.make(folder.at("second"))
         let other = try settle(root(home: "second"))
-        try store(at: other)
+        try store(at: other + suffix)
         #expect(root(home: "second").link(name, to: other) == nil)
-        #expect(try settle() == new)
+        #expect(rejection().contains(other) && rejection().contains(new))
+        #expect(rejection(root(home: nil)).contains(other))
+        #expect(throws: StartFailure.self) { try root().find(name) }
         let stored = try store(at: new)
+        #expect(try log().count { $0.contains(other) } == 1 && settle() == new)
         #expect(root().link(name, to: new) == nil && format(at: old) == stored)
+    }
+
+    @Test(arguments: ["home", "second"]) func aDanglingLinkIsLogged(home: String) throws {
+        try PrivateFolder.make(folder.at("second"))
+        let lost = try settle(root(home: home))
+        #expect(root(home: home).link(name, to: lost) == nil)
+        #expect(try log().count { $0.contains("\(lost), which no longer exists") } == 1 && settle() == new)
+    }
+
+    @Test func aMoveThatTheLastReleaseBeganIsFinished() throws {
+        let stored = try store(at: folder.at("home/.local/state/raftd/moved-\(name)"))
+        try store(at: folder.at("tmp/moved-\(name)"))
+        #expect(try settle() == new && format(at: new) == stored && PrivateFolder.names(in: folder.at("tmp")).isEmpty)
     }
 
     @Test func aLinkThatCannotBeMadeStopsNothing() throws {
