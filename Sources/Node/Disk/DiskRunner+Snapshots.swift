@@ -14,6 +14,8 @@ extension DiskRunner {
         /// There is no space left; the partial file was removed.
         case stalled(DiskFailure)
         case failed(DiskFailure)
+        /// The node is stopping; the partial file was removed.
+        case abandoned
     }
 
     /// The result of one slice of a large job.
@@ -30,12 +32,12 @@ extension DiskRunner {
 
     /// Writes a snapshot in slices, between which other jobs may use the disk.
     func write(_ writer: SnapshotWriter, completion: @escaping (SnapshotOutcome) -> Void) {
-        let writing = SnapshotWriting(writer, with: executor(for: .bulk))
+        let writing = SnapshotWriting(writer, with: executor(for: .bulk), allowance)
         runPaced(writing.step) { [self] outcome in
             switch outcome {
             case .written: snapshots.written += 1
             case .stalled: stalls += 1
-            case .failed: break
+            case .failed, .abandoned: break
             }
             completion(outcome)
         }
@@ -91,12 +93,13 @@ extension DiskRunner {
         step()
     }
 
-    /// Reads and verifies a snapshot.
+    /// Reads and verifies a snapshot. `completion` is not called if the node stops meanwhile.
     func perform(_ load: SnapshotLoad, completion: @escaping (Result<PreparedSnapshot, RecoveryFailure>) -> Void) {
-        let image = image
+        let image = StopAllowance.Image(base: image, allowance: allowance)
         worker.submit(.bulk) {
             load.perform(on: image)
         } completion: { [self] result in
+            guard !allowance.isSpent else { return }
             if case .success = result { snapshots.loaded += 1 }
             completion(result)
         }
@@ -125,23 +128,28 @@ struct SnapshotCounters {
 private final class SnapshotWriting: Sendable {
     private let writer: Mutex<SnapshotWriter?>
     private let executor: DiskExecutor
+    private let allowance: StopAllowance
 
-    init(_ writer: SnapshotWriter, with executor: DiskExecutor) {
+    init(_ writer: SnapshotWriter, with executor: DiskExecutor, _ allowance: StopAllowance) {
         self.writer = Mutex(writer)
         self.executor = executor
+        self.allowance = allowance
     }
 
     /// Writes one slice.
     func step() -> DiskRunner.Slice<DiskRunner.SnapshotOutcome> {
         writer.withLock { writer in
+            if allowance.isSpent, writer?.isDurable == false { return .last(abandon(&writer, as: .abandoned)) }
             guard let operations = writer?.next() else {
                 guard let result = writer?.result else { invariantFailure("a snapshot goes on after its end") }
                 writer = nil
                 return .last(.written(result))
             }
             switch executor.perform(operations) {
-            case .done(let timings): return .more(cost: Int(timings.bytesWritten))
-            case .stalled(let failure, _): return .last(abandon(&writer, after: failure))
+            case .done(let timings):
+                allowance.spend(Int(timings.bytesWritten))
+                return .more(cost: Int(timings.bytesWritten))
+            case .stalled(let failure, _): return .last(abandon(&writer, as: .stalled(failure)))
             case .failed(let failure):
                 writer = nil
                 return .last(.failed(failure))
@@ -149,12 +157,15 @@ private final class SnapshotWriting: Sendable {
         }
     }
 
-    private func abandon(_ writer: inout SnapshotWriter?, after failure: DiskFailure) -> DiskRunner.SnapshotOutcome {
+    /// - Returns: `outcome`, unless the partial file cannot be removed.
+    private func abandon(_ writer: inout SnapshotWriter?, as outcome: DiskRunner.SnapshotOutcome)
+        -> DiskRunner.SnapshotOutcome
+    {
         let cleanUp = writer?.abandon() ?? []
         writer = nil
         switch executor.perform(cleanUp) {
-        case .done: return .stalled(failure)
-        case .stalled(let second, _), .failed(let second): return .failed(second)
+        case .done: return outcome
+        case .stalled(let failure, _), .failed(let failure): return .failed(failure)
         }
     }
 }

@@ -23,6 +23,7 @@ final class DiskRunner {
     /// The number of jobs that failed for lack of space.
     var stalls: UInt64 = 0
     var snapshots = SnapshotCounters()
+    let allowance = StopAllowance()
     /// Called with the duration of each slow log sync, in milliseconds.
     var onSlowSync: ((UInt64) -> Void)?
 

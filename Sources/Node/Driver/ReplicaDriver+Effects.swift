@@ -78,11 +78,13 @@ extension ReplicaDriver {
 
     private func write(_ writer: SnapshotWriter) {
         let id = writer.id
+        let index = writer.position.index
         disk.write(writer) { [weak self] outcome in
             switch outcome {
             case .written(let result): self?.receive(.snapshotWritten(result))
             case .stalled(let failure):
                 self?.receive(.snapshotNotWritten(id: id, reason: "\(failure)", freeBytes: failure.reportedFreeBytes))
+            case .abandoned: self?.note(.info, "abandoned the snapshot of index \(index), since the node is stopping")
             case .failed(let failure): self?.stop(after: failure)
             }
         }

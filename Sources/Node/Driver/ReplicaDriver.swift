@@ -326,6 +326,7 @@ final class ReplicaDriver: ReplicaAccess {
     /// - Parameter servesClients: true to answer new client requests, false to refuse them.
     func prepareToStop(servesClients: Bool) {
         isStopping = true
+        disk.allowance.begin()
         replica.prepareToStop(now: now, servesClients: servesClients)
     }
 

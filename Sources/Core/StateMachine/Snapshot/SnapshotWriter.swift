@@ -59,13 +59,16 @@ public struct SnapshotWriter: Sendable {
         }
     }
 
+    /// True once the operations that give the file its name were returned.
+    public var isDurable: Bool { step == .done }
+
     /// The snapshot on the disk, once `next` has returned `nil`.
     public var result: Result {
         invariant(step == .done, "snapshot \(position) is not written yet")
         return Result(id: id, position: position, path: path, size: encoder.size, checksum: encoder.checksum)
     }
 
-    /// The operations that remove the unfinished file, after the last list has met a disk without space.
+    /// The operations that remove the unfinished file, after a lack of space or at a stop.
     public mutating func abandon() -> [DiskOperation] {
         defer { step = .done }
         // The first list makes the file: if that has failed, there is none.
