@@ -39,6 +39,8 @@ public struct Snapshots {
     public private(set) var trouble: String?
     /// The failures in a row that no pending removal of files explains.
     private var failures = 0
+    /// The ``StateMachine/StateMachine/work`` that the last snapshot to be begun has made unnecessary to repeat.
+    public private(set) var coveredWork: UInt64 = 0
 
     public init(_ newest: Stored?) { self.newest = newest }
 
@@ -69,6 +71,7 @@ public struct Snapshots {
     public mutating func begin(_ state: StateMachine) {
         waiting = [SnapshotWriter(id: nextID, state)]
         nextID += 1
+        coveredWork = state.work
     }
 
     /// The writer that waits, once all entries of its state are durable here: a log that ends before a snapshot made from it counts as
@@ -81,7 +84,10 @@ public struct Snapshots {
     }
 
     /// Drops a snapshot that is not being written yet, since a received one replaces the state.
-    public mutating func abandonWaiting() { waiting = [] }
+    public mutating func abandonWaiting() {
+        waiting = []
+        coveredWork = 0
+    }
 
     /// Ends the writing of snapshot `id`.
     /// - Returns: false if it was not being written

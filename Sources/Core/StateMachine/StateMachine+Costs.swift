@@ -1,9 +1,17 @@
 import Etcd
 
-// The entries that a worker applies, since they would take too long on the event loop
-// (docs/internals/event-loop.md#large-entries).
+// The cost of applying entries. It decides which entries a worker applies (docs/internals/event-loop.md#large-entries),
+// and when a snapshot is due.
 
 extension StateMachine {
+    /// The work of the entries that were applied since this state was created or loaded, as far as their sizes do not
+    /// show it. A unit is about the time to change one key.
+    public var work: UInt64 { keys.changeCount &+ otherWork }
+
+    /// Counts work on items that an entry has examined or copied.
+    /// - Parameter perUnit: the number of such items that take as long as the change of one key.
+    mutating func noteWork(on items: Int, perUnit: Int = 1) { otherWork &+= UInt64(items / perUnit) }
+
     /// True if an operation may change more than `limit` keys, or chunks of session logs.
     func isLong(_ operation: Operation, limit: Int) -> Bool {
         switch operation {
@@ -12,13 +20,15 @@ extension StateMachine {
         // The entry's own time is not applied yet.
         case .expireSessions: return deletionCost { $0.expiryBatch(at: clock.now + LogClock.maximumStep) } > limit
         case .purge(.run): return true
+        case .upgrade: return leases.keyClock.renewalCount > limit
         case .queue(let command): return 2 * command.jobCount > limit
         case .underLease(_, _, let inner): return isLong(inner, limit: limit)
         default: return changesManyKeys(operation, limit: limit)
         }
     }
 
-    private func cost(of command: SessionCommand) -> Int {
+    /// The chunks that a command may change or copy.
+    func cost(of command: SessionCommand) -> Int {
         func cost(of indexes: Range<UInt64>) -> Int { sessionLogs.get(command.session)?.cost(of: indexes) ?? 0 }
         var stages: Int { sessionStages.cost(of: command.session) }
         return switch command.action {

@@ -92,10 +92,12 @@ extension StateMachine {
         }
     }
 
-    private func checkCost(of operation: RequestOp) throws(EtcdError) {
+    private mutating func checkCost(of operation: RequestOp) throws(EtcdError) {
         if case .put = operation { return }
         let limit: Int = TransactionPlan.maximumCost
-        guard keyspace.cost(of: operation, limit: limit) > limit else { return }
+        let cost: Int = keyspace.cost(of: operation, limit: limit)
+        noteWork(on: cost, perUnit: 32)
+        guard cost > limit else { return }
         throw EtcdError(
             .resourceExhausted,
             "the request may write, and exceeds the cost limit of \(limit) examined keys. Nothing was changed: use smaller ranges, or read in a request of its own"
@@ -105,7 +107,7 @@ extension StateMachine {
     /// `--max-txn-ops` is checked before logging: it may differ between members, and between runs of one.
     private var limitsAtApply: RequestLimits { diskFormat >= .v7 ? RequestLimits(operations: .max) : .former }
 
-    private func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
+    private mutating func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
         try operation.validate(limitsAtApply)
         let keyspace = keyspace
         if diskFormat >= .v7 {

@@ -49,11 +49,15 @@ extension StateMachine {
         case .purge(let command): return perform(command)
         case .queue(let command): return .queue(perform(command))
         case .keyClock(let command): perform(command)
-        case .upgrade(let contents):
-            diskFormat = max(diskFormat, contents)
-            if diskFormat >= .v8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
+        case .upgrade(let format): upgrade(to: format)
         }
         return .noted
+    }
+
+    private mutating func upgrade(to format: DiskFormat) {
+        if diskFormat < .v11, format >= .v11 { leases.keyClock.groupRenewals(byTokensOf: leases.leases) }
+        diskFormat = max(diskFormat, format)
+        if diskFormat >= .v8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
     }
 
     /// Ends the lease that an operation ends, when a client repeats it that holds another lease than the first did.
@@ -65,6 +69,9 @@ extension StateMachine {
     /// Changes the contents of a heap. Its tags go with them.
     private mutating func perform(_ command: ContentsCommand, index: LogIndex) -> ContentsOutcome {
         let outcome = contents.perform(command, revision: index, in: configuration, history: &history)
+        if case .compose(let heap, _, _, _) = command {
+            noteWork(on: contents.heaps.get(heap)?.manifest.chunks.count ?? 0, perUnit: 4)
+        }
         if case .archive(let batch, _) = command, case .archived = outcome { return archive(batch) }
         guard case .delete(let heap, _) = command, case .deleted = outcome else { return outcome }
         let cleared = heapTags.perform(HeapCommand(heap, .clear), revision: index, history: &history)
@@ -136,6 +143,8 @@ extension StateMachine {
     private mutating func refusal(of expiry: KeyExpiry, for written: [[UInt8]]) -> Outcome? {
         guard case .with(let claim) = expiry else { return nil }
         guard let lease = leases.get(claim.name), lease.token == claim.token else { return .leaseLost }
+        // Each attached key hashes the whole lease again.
+        noteWork(on: lease.keyCount * written.count, perUnit: 16)
         guard lease.keyCount + written.count > Lease.maximumKeys else { return nil }
         // Releases before 0.4 count all that ever ended with it.
         guard diskFormat >= .v6 else { return .lease(.tooManyKeys) }

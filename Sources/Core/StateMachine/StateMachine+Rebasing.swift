@@ -31,16 +31,4 @@ extension StateMachine {
         state.removedDisks = RemovedDisks()
         return state
     }
-
-    /// This state for a backup job that reads only format 9. Restored, its keys' TTLs restart, and the retry of a
-    /// request whose outcome had data is told that the outcome was erased.
-    public var inFormat9: StateMachine {
-        guard diskFormat > .v9 else { return self }
-        var state = self
-        state.diskFormat = .v9
-        state.leases.keyClock = KeyClock()
-        state.idempotencyTable.redact(through: .max)
-        state.retries.redact()
-        return state
-    }
 }

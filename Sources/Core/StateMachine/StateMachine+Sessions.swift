@@ -22,9 +22,11 @@ extension StateMachine {
             return .session(outcome)
         case .write(let write): return perform(write, of: command, under: claim, moment)
         case .fork(let target, let last):
+            noteWork(on: cost(of: command), perUnit: 4)
             return .session(
                 sessionLogs.fork(name, to: target, through: last, knowsOrigin: true, moment, history: &history))
         case .copy(let target):
+            noteWork(on: cost(of: command), perUnit: 4)
             return .session(
                 sessionLogs.fork(name, to: target, through: nil, knowsOrigin: false, moment, history: &history))
         case .trim(let first): return .session(sessionLogs.trim(name, before: first, moment, history: &history))

@@ -62,6 +62,8 @@ public struct StateMachine: Sendable {
 
     /// The subjects of session commands. A bound writer's appends are in no history.
     var changedSessionLogs: RecentChanges<[UInt8]> = RecentChanges()
+    /// The part of ``work`` that changes no key.
+    var otherWork: UInt64 = 0
     /// The hash that this node's state had at the last comparison, if it applied that entry itself.
     public internal(set) var noted: NotedHash?
     /// The first entry that a later release made. From there on this state is not the cluster's, and whoever applies entries must stop.

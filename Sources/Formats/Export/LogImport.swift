@@ -91,7 +91,9 @@ final class LogImport: ImportTask {
         case .commit where response.status == .ok:
             step = .done(.imported)
             guard stored == nil, let revision = response.object["revision"]?.uint64 else { return }
-            deletion = HTTPClientRequest(.delete, record.name.sessionPath, headers: [.ifMatch(revision)])
+            // The attached logs are not this record's.
+            deletion = HTTPClientRequest(
+                .delete, "\(record.name.sessionPath)?attached=false", headers: [.ifMatch(revision)])
         case .commit where response.status == .preconditionFailed:
             if policy.replaced == .anything, commits < Self.maximumCommits { step = .lookUp } else { finish(.differs) }
         case .commit: try reject(response, line: line)

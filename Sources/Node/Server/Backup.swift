@@ -26,16 +26,9 @@ final class Backup {
         do { try openCalls.checkAdmission(of: .backup) } catch { throw APIError(error) }
         let caller = request.caller
         let includesPacks = request.http.headers.first("raftd-packs") != "omit"
-        let readsOnlyFormat9 = request.http.headers.first("raftd-max-format") == "9"
         replica.ask(.read(.snapshot, .linearizable), by: caller) { answer in
             guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            // The shipped log could not be replayed onto a state that has lost a part.
-            if readsOnlyFormat9, state.diskFormat > .v9, state.backups.shipping != nil {
-                let reason = "continuous backup needs a raftctl that reads disk format 10: upgrade raftctl"
-                return handle.respond(APIError(.conflict, "raftctl_too_old", reason).response)
-            }
-            let saved = readsOnlyFormat9 ? state.inFormat9 : state
-            Backup(BackupStream(saved, includesPacks: includesPacks, replica: replica), openCalls).start(
+            Backup(BackupStream(state, includesPacks: includesPacks, replica: replica), openCalls).start(
                 at: state.lastApplied, heapCount: state.contents.heapCount, by: caller, handle)
         }
     }

@@ -221,12 +221,7 @@ public struct Routes: Sendable {
         }
         let hint = routes.contains { $0.path.hasSlashInName(request) } ? "; a / in a name is written %2F" : ""
         let message: String = "there is nothing at this path\(hint); see \(paths.joined(separator: ", "))"
-        let fields: [ErrorField] = [.port(isOpenToPages ? "client" : "cluster")]
-        // The Python client of the last release recognizes an address with a wrong path by this code.
-        if request.method == .get, request.path.reversed().starts(with: "/v1/txn".utf8.reversed()) {
-            return APIError(.notFound, "not_found", message, fields: fields)
-        }
-        return APIError(.notFound, "unknown_route", message, fields: fields)
+        return APIError(.notFound, "unknown_route", message, fields: [.port(isOpenToPages ? "client" : "cluster")])
     }
 
     /// The methods of the request's path, in the format of the `Allow` header; empty for an unknown path.

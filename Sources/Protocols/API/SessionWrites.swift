@@ -171,9 +171,7 @@ public enum SessionWrites {
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
         let name = try request.name()
         var condition = try request.ifMatch()
-        // Expiry, pruning and migration name the revision that they have examined, and leave the conversation alive.
-        let isUnconditional = condition == .none || condition == .exists
-        let attached = try request.flag("attached") ?? isUnconditional ? AttachedLogs() : nil
+        let attached = try request.flag("attached") ?? true ? AttachedLogs() : nil
         // discarded: released programs may send a malformed value, which matches no revision
         switch try? EntityTags(request.http.headers.allBytes("if-none-match"), header: "If-None-Match") {
         case nil: break

@@ -5,11 +5,11 @@
 public enum DiskFormat: UInt64, Sendable, Comparable, CaseIterable {
     case v2 = 2
     case v4 = 4
-    case v5, v6, v7, v8, v9, v10
+    case v5, v6, v7, v8, v9, v10, v11
 
-    public static let newest = DiskFormat.v10
+    public static let newest = DiskFormat.v11
     /// The oldest format in which a cluster accepts writes, and the format of a new directory.
-    public static let oldestWritable = DiskFormat.v9
+    public static let oldestWritable = DiskFormat.v10
 
     public static func < (left: DiskFormat, right: DiskFormat) -> Bool { left.rawValue < right.rawValue }
 }

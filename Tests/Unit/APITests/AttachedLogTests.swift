@@ -39,7 +39,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("?attached=false", [], 4), ("", [#"If-Match: "2""#], 4), ("?attached=true", [#"If-Match: "2""#], 0),
+        ("?attached=false", [], 4), ("", [#"If-Match: "2""#], 0), ("?attached=false", [#"If-Match: "2""#], 4),
+        ("?attached=true", [#"If-Match: "2""#], 0),
         ("", ["If-Match: *"], 0), ("?attached=true", [#"If-Match: "1""#], 5),
     ])
     mutating func theRequestDecides(query: String, headers: [String], remaining: Int) throws {

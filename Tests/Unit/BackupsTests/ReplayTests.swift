@@ -1,8 +1,9 @@
 import Backups
 import Raft
 import Replay
-import StateMachine
 import Testing
+
+@testable import StateMachine
 
 @Suite struct ReplayTests {
     private let world = LogWorld()
@@ -65,8 +66,10 @@ import Testing
     }
 
     @Test func aStateThatDiffersIsAnError() throws {
-        var stripped = Replay(
-            from: world.source.state(at: writes[0].revision).inFormat9, within: MemoryBudget(bytes: .max))
+        // As in a backup that release 0.12 has served in the format before its own.
+        var state = world.source.state(at: writes[0].revision)
+        state.diskFormat = .v9
+        var stripped = Replay(from: state, within: MemoryBudget(bytes: .max))
         let reader = LogReader(of: world.source.instance, after: stripped.verified, live: world)
         let failure = #expect(throws: ReplayFailure.self) { try reader.state(at: .latest, from: &stripped, now: 0) }
         #expect(

@@ -259,12 +259,25 @@ extension StoredJob {
         #expect(names.count == 16 && names.count { $0.hasPrefix("old") } == 4)
     }
 
-    @Test mutating func aBackupInFormat9KeepsTheJobs() throws {
-        machine.add("a", "b")
-        machine.claim(1, key: "k")
-        machine.apply(.keyClock(.tick(milliseconds: 5, term: 1)))
-        machine.state = try machine.state.inFormat9.restored()
-        #expect(machine.ids(.running) == ["a"] && machine.ids(.waiting) == ["b"] && machine.state.diskFormat == .v9)
-        #expect(machine.state.leases.keyClock.hash == .zero && machine.apply(.compareHashes, key: "k") == .erased)
+    /// Format 10 writes a waiting key that is longer than any API allows, and its snapshots must still open.
+    @Test(arguments: [DiskFormat.v10, .v11]) mutating func anOrphanWithTheLongestKeyIsReadable(format: DiskFormat)
+        throws
+    {
+        machine.apply(.upgrade(to: format))
+        let id = bytes(String(repeating: "x", count: 4096 - Machine.queue.running().count))
+        for key in [Machine.queue.record(id), Machine.queue.running(id)] {
+            machine.apply(.etcd(.operation(.put(.with { ($0.key, $0.value) = (key, bytes("{}")) }))))
+        }
+        machine.claim(0)
+        let keys = try machine.state.restored().list(prefix: [], limit: .max, maxBytes: .max).entries
+        #expect(keys.map(\.key.count) == (format == .v10 ? [4088, 4111] : [4088]))
+    }
+
+    @Test mutating func aClaimCountsTheJobsThatItPassesOverAsWork() {
+        for number in 0..<100 { machine.add("\(number)") }
+        machine.claim(100)
+        for number in 0..<100 { machine.add("\(number)", replaces: true) }
+        let before = machine.state.work
+        #expect(machine.claim(1).taken.isEmpty && machine.state.work == before + 100)
     }
 }

@@ -82,7 +82,8 @@ struct LeaseManager {
             keyTimer.noteTick(of: milliseconds)
             if state.hasKeyLeases { outputs.append(.tick(milliseconds: milliseconds)) } else { keyTimer.isIdle = true }
         }
-        guard reading >= clock.earliestExpiry else { return outputs }
+        // In disk format 10, the renewal of a key may be stored under a lease that the scan has not reached.
+        guard scan == nil, reading >= clock.earliestExpiry else { return outputs }
         let expired = takeExpired(in: state, now: now)
         if !expired.isEmpty { outputs.append(.expire(expired)) }
         return outputs

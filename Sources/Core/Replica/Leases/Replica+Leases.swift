@@ -47,8 +47,7 @@ extension Replica {
     /// Logs the renewal of keys' TTLs before it is acknowledged, so that the next leader counts from it.
     /// - Returns: false if there is nothing to log, and the renewal is to be answered now.
     func logRenewal(of claims: [LeaseClaim], for client: ClientRequest.ID, now: Instant) -> Bool {
-        guard stateMachine.diskFormat >= .v10, state.read({ state in claims.contains { state.isKeyLease($0) } })
-        else { return false }
+        guard state.read({ state in claims.contains { state.isKeyLease($0) } }) else { return false }
         needsFlush = true
         startWrite(.keyClock(.renew(claims)), for: client, now: now)
         return true

@@ -64,10 +64,12 @@ extension Replica {
             lastApplied: stateMachine.lastApplied, commitIndex: raft.commitIndex,
             configuration: raft.configurationPosition)
         guard limits?.basis != basis else { return }
+        // A sole member that starts with a higher limit need not wait until it has announced that.
+        let announced = raft.configuration.members.count > 1 ? stateMachine.memberAttributes : []
         limits = CachedLimits(
             basis: basis, isRemoved: CachedLimits.isRemoved(&raft),
             contentBytes: stateMachine.contentBytes,
-            stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
+            stateLimit: announced.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
         if discovery.standing != .member || limits.isRemoved { discover(now: now, discovery.noteLog) }
     }
 

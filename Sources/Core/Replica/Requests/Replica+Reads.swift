@@ -302,8 +302,6 @@ extension Replica {
         case .etcd(let operation): stateMachine.keyspace.answer(operation)
         case .revision: .revision(stateMachine.lastApplied)
         case .dryRun(let operation): dryRun(operation)
-        case .queue(.hasWork) where stateMachine.diskFormat < .v10 && upgradeObstacle(to: .v10) != nil:
-            upgradePending(.v10)
         default: state.read { $0.answer(query, ending: ending) }
         }
     }

@@ -104,9 +104,8 @@ extension Replica {
     func startWrite(
         _ operation: Operation, key: IdempotencyKey? = nil, for client: ClientRequest.ID? = nil, now: Instant
     ) -> PendingWrites.Number? {
-        var operation = settings.maxSessionSize.map(operation.limitingSessionSize) ?? operation
+        let operation = settings.maxSessionSize.map(operation.limitingSessionSize) ?? operation
         if stateMachine.diskFormat < .newest {
-            operation = operation.replacingAttachedLogs { _, _ in nil }
             let format = operation.requiredFormat
             if let client, acceptsWrites, format > stateMachine.diskFormat, upgradeObstacle(to: format) != nil {
                 answer(upgradePending(format), to: client)

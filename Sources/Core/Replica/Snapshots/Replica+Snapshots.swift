@@ -41,6 +41,8 @@ extension Replica {
     /// True if a snapshot is due: enough entries were applied, and the log since the last snapshot has outgrown that. Large entries
     /// make one due by their size, before they are many, and so does a lack of space if segments could be removed. A snapshot that has
     /// failed is due as soon as there is something to write, so that its error does not stay.
+    ///
+    /// A start repeats the work of the entries. So work beyond one unit for each counts as that many ordinary entries.
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0, !snapshots.isDamaged else { return snapshots.isDamaged }
@@ -50,13 +52,17 @@ extension Replica {
         {
             return true
         }
-        let isMuch = applied >= settings.snapshotEntries
+        let work = max(applied, stateMachine.work - snapshots.coveredWork)
+        let isMuch = work >= settings.snapshotEntries
         let limit = settings.snapshotLogBytes ?? 4 * settings.log.segmentSize
         // Most often the whole log is too small.
         guard isMuch || log.bytesOnDisk > limit else { return false }
         let behind = log.bytes(after: snapshots.newestIndex)
-        return (isMuch || behind > limit) && behind > Self.logBytes(dueAfter: snapshots.newest?.size ?? 0)
+        let weight = max(behind, (work - applied) * Self.ordinaryEntryBytes)
+        return (isMuch || behind > limit) && weight > Self.logBytes(dueAfter: snapshots.newest?.size ?? 0)
     }
+
+    private static let ordinaryEntryBytes: UInt64 = 256
 
     /// The log that must follow a snapshot of this size: twice as much, which halves the cost of snapshots, but at most
     /// 512 MiB more, since a start replays it.

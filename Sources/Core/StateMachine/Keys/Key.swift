@@ -48,8 +48,8 @@ extension ByteReader {
         return key
     }
 
-    /// The same for a key that any API may have written.
-    mutating func readStoredKey() throws(Failure) -> [UInt8] { try readKey(maxCount: Key.maximumEtcdCount) }
+    /// The same for a key in the state. Before disk format 11, a claim could write one that is longer than any API's.
+    mutating func readStoredKey() throws(Failure) -> [UInt8] { try readKey(maxCount: remaining) }
 
     /// Reads a key behind its length, and looks at its bytes too.
     mutating func readValidKey() throws(Failure) -> [UInt8] {

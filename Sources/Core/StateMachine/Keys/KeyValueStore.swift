@@ -30,6 +30,8 @@ struct KeyValueStore: Sendable {
     /// The keys that end with leases of etcd, each behind the name of its lease. Follows from `map`.
     private var leased = OrderedMap<Bool>()
     private(set) var waitingJobs = WaitingJobIndex()
+    /// The puts and deletes since the store was created or loaded. Nodes may differ in this.
+    private(set) var changeCount: UInt64 = 0
 
     /// The number of keys.
     var count: Int { map.count }
@@ -59,6 +61,7 @@ struct KeyValueStore: Sendable {
             replace(previous?.life, by: entry.life, of: key)
         }
         self.hash += entry.hash
+        changeCount &+= 1
         if let previous {
             self.hash -= previous.hash
             bytes += value.count - previous.versioned.value.count
@@ -77,6 +80,7 @@ struct KeyValueStore: Sendable {
         guard let previous = map.remove(key) else { return nil }
         bytes -= KeyValueStore.byteCount(key, previous.versioned.value)
         hash -= previous.hash
+        changeCount &+= 1
         if WaitingJobIndex.mayIndex(key) { waitingJobs.remove(key) }
         if history.revisions.isCounting {
             let revision = history.revisions.revision(forEntryAt: position.revision)

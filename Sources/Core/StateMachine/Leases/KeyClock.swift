@@ -6,7 +6,7 @@ public enum KeyClockCommand: Sendable, Equatable {
     /// Time that the leader of `term` has measured on its monotonic clock, since its last tick or its election. In an
     /// entry of another term it counts for nothing.
     case tick(milliseconds: UInt64, term: Term)
-    /// Restarts the TTLs of the keys whose leases are among these.
+    /// Restarts the TTLs of the keys whose leases are among these, and from disk format 11 on of all with their tokens.
     case renew([LeaseClaim])
 }
 
@@ -29,17 +29,24 @@ struct KeyClock: Sendable {
 
     /// Ascending. Of those that are older than the longest TTL, only one is kept.
     private var ticks: [Tick] = []
-    /// The index of the last renewal, by the name of a key's lease.
+    /// The index of the last renewal, by the ``name(ofToken:)`` that the keys of one entry share. Before disk format 11,
+    /// by the name of the renewed lease.
     private var renewals = OrderedMap<LogIndex>()
     private(set) var hash = StateHash.zero
 
     var bytes: Int { 16 * ticks.count + 96 * renewals.count }
 
+    var renewalCount: Int { renewals.count }
+
+    /// A token in decimal, which is not the name of any key's lease.
+    static func name(ofToken token: UInt64) -> [UInt8] { Array(String(token).utf8) }
+
     private var now: UInt64 { ticks.last?.reading ?? 0 }
 
     /// The milliseconds that have certainly passed since a key's lease was granted or renewed.
     func elapsed(of claim: LeaseClaim) -> UInt64 {
-        let start = max(claim.token, renewals.get(claim.name) ?? 0)
+        let renewal = renewals.get(Self.name(ofToken: claim.token)) ?? renewals.get(claim.name)
+        let start = max(claim.token, renewal ?? 0)
         let place = ticks.partitionPoint { $0.index > start }
         return place < ticks.count ? now - ticks[place].reading : 0
     }
@@ -60,6 +67,20 @@ struct KeyClock: Sendable {
     mutating func forget(_ name: [UInt8]) {
         guard renewals.count > 0, let previous = renewals.remove(name) else { return }
         hash -= Self.hash(ofRenewal: name, at: previous)
+    }
+
+    /// Converts the renewals for disk format 11.
+    /// - Complexity: O(renewals).
+    mutating func groupRenewals(byTokensOf leases: OrderedMap<Lease>) {
+        let byName = renewals
+        byName.forEach { name, index in
+            forget(name)
+            // An earlier renewal was of a lease that has been replaced.
+            guard let token = leases.get(name)?.token, token < index else { return true }
+            let shared = Self.name(ofToken: token)
+            noteRenewal(of: shared, at: max(index, renewals.get(shared) ?? 0))
+            return true
+        }
     }
 
     private mutating func append(_ tick: Tick) {
@@ -87,7 +108,7 @@ struct KeyClock: Sendable {
         return true
     }
 
-    /// An item: the lease's name (length, bytes), and the index as a varint. They ascend.
+    /// An item: the token's or the lease's name (length, bytes), and the index as a varint. They ascend.
     func encodeRenewals(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         cursor.write(renewals, to: &writer) { name, index, writer in
             writer.appendLengthPrefixed(name)
@@ -118,7 +139,10 @@ extension StateMachine {
         case .tick(let milliseconds, let term):
             if term == position.term { leases.keyClock.advance(by: milliseconds, at: lastApplied) }
         case .renew(let claims):
-            for claim in claims where isKeyLease(claim) { leases.keyClock.noteRenewal(of: claim.name, at: lastApplied) }
+            for claim in claims where isKeyLease(claim) {
+                let name = diskFormat >= .v11 ? KeyClock.name(ofToken: claim.token) : claim.name
+                leases.keyClock.noteRenewal(of: name, at: lastApplied)
+            }
         }
     }
 

@@ -17,6 +17,7 @@ struct Leases: Sendable {
     private(set) var latest = LeaseGrants(token: 0, milliseconds: 0)
 
     var keyClock = KeyClock()
+    private var sharedTokens = SharedTokens()
 
     var count: Int { leases.count }
 
@@ -49,8 +50,7 @@ struct Leases: Sendable {
     /// - Returns: `false` if the claimed lease had ended before.
     private mutating func end(_ claim: LeaseClaim, _ ended: inout [LeasedKey]) -> Bool {
         guard isHeld(claim), let lease = leases.remove(claim.name) else { return false }
-        forget(claim.name, lease)
-        keyClock.forget(claim.name)
+        noteEnd(of: claim.name, lease)
         ended += lease.keys
         return true
     }
@@ -65,7 +65,8 @@ struct Leases: Sendable {
             // The one of an earlier value has nothing to end any more.
             var lease = Lease(owner: name, value: [], milliseconds: milliseconds, token: key.revision)
             lease.add(key)
-            put(name, lease)
+            if latest.token == key.revision { sharedTokens.share(key.revision) }
+            if let replaced = put(name, lease) { releaseKeyToken(replaced.token) }
             noteGrant(of: name, token: key.revision, milliseconds)
         case .with(let claim):
             guard var lease = get(claim.name) else { invariantFailure("a key ends with a lease that has ended") }
@@ -93,8 +94,7 @@ struct Leases: Sendable {
             guard lease.keys.contains(where: isStale) else { return true }
             let isEmpty = keepKeys(of: name) { !isStale($0) }.isEmpty
             if isEmpty, name.starts(with: Lease.keyPrefix), lease.owner == name, let removed = leases.remove(name) {
-                forget(name, removed)
-                keyClock.forget(name)
+                noteEnd(of: name, removed)
             }
             return true
         }
@@ -105,15 +105,32 @@ struct Leases: Sendable {
         latest.names.append(name)
     }
 
+    private mutating func noteEnd(of name: [UInt8], _ lease: Lease) {
+        forget(name, lease)
+        guard name.starts(with: Lease.keyPrefix) else { return }
+        keyClock.forget(name)
+        releaseKeyToken(lease.token)
+    }
+
+    /// A renewal counts until the last key with its token is gone.
+    private mutating func releaseKeyToken(_ token: UInt64) {
+        guard !sharedTokens.release(token), keyClock.renewalCount > 0 else { return }
+        keyClock.forget(KeyClock.name(ofToken: token))
+    }
+
     private mutating func forget(_ name: [UInt8], _ lease: Lease) {
         bytes -= Leases.byteCount(name, lease)
         hash -= .lease(name, lease)
     }
 
-    private mutating func put(_ name: [UInt8], _ lease: Lease) {
-        if let previous = leases.put(name, lease) { forget(name, previous) }
+    /// - Returns: the lease that had the name.
+    @discardableResult
+    private mutating func put(_ name: [UInt8], _ lease: Lease) -> Lease? {
+        let previous = leases.put(name, lease)
+        if let previous { forget(name, previous) }
         bytes += Leases.byteCount(name, lease)
         hash += .lease(name, lease)
+        return previous
     }
 
     private static func byteCount(_ name: [UInt8], _ lease: Lease) -> Int { overhead + name.count + lease.byteCount }
@@ -214,6 +231,17 @@ extension Leases {
             throw .malformed("the leases do not ascend, or one was granted after \(end)")
         }
         put(name, lease)
+    }
+
+    /// Must be called after the last item.
+    mutating func finishRestoring() {
+        var tokens: [UInt64] = []
+        leases.forEach(from: Lease.keyPrefix) { name, lease in
+            guard name.starts(with: Lease.keyPrefix) else { return false }
+            tokens.append(lease.token)
+            return true
+        }
+        sharedTokens = SharedTokens(tokens)
     }
 }
 

@@ -24,7 +24,7 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     public static let current = Release(Version.current) ?? Release(0, 0)
 
     /// The oldest release that may be a member beside this one.
-    public static let oldestPeer = Release(0, 11)
+    public static let oldestPeer = Release(0, 12)
 
     public var description: String { "\(major).\(minor).\(patch)" }
 
@@ -35,7 +35,7 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
 
 extension DiskFormat {
     /// The oldest release that a member may run in this format.
-    public var requiredRelease: Release { self < .v10 ? .oldestPeer : Release(0, 12) }
+    public var requiredRelease: Release { self < .v11 ? .oldestPeer : Release(0, 13) }
 }
 
 extension MemberAttributes {

@@ -42,6 +42,9 @@ public struct QueueLayout: Sendable, Equatable {
         (1...limit).contains(text.count) && !text.contains(slash) && Key.isText(text)
     }
 
+    /// False for an ID that no worker could report. Only a client that writes the keys itself can store one.
+    static func isJobID(_ id: [UInt8]) -> Bool { (1...Key.maximumCount).contains(id.count) && Key.isText(id) }
+
     // MARK: Keys
 
     public func record(_ id: [UInt8] = []) -> [UInt8] { path(Self.jobs, id) }

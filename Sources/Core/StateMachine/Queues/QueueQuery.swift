@@ -118,7 +118,8 @@ extension StateMachine {
     /// - Parameter now: Unix time in milliseconds, if the leader's may have advanced since the last entry.
     public func hasWork(for claim: JobClaim, key: IdempotencyKey?, in queue: QueueLayout, now: UInt64 = 0) -> Bool {
         key.flatMap { idempotencyTable.fingerprint(of: $0.scope) } != nil
-            || !steps(of: claim, count: 1, in: queue, at: queueTime(now)).isEmpty || !view(of: queue).orphans.isEmpty
+            || !steps(of: claim, count: 1, in: queue, at: queueTime(now)).steps.isEmpty
+            || !view(of: queue).orphans.isEmpty
     }
 
     /// An upper bound for the jobs that claims could take at `now`.

@@ -117,10 +117,13 @@ struct QueueView {
     /// A claim takes no more jobs once their records have so many bytes.
     private static let maximumClaimedBytes = 4 << 20
 
-    /// The changes that a claim of `count` jobs makes to the waiting keys at `now`, in microseconds.
-    func steps(of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]>, at now: UInt64) -> [Step] {
+    /// The changes that a claim of `count` jobs makes to the waiting keys at `now`, in microseconds, and the number
+    /// of keys that it examines.
+    func steps(of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]>, at now: UInt64)
+        -> (steps: [Step], examined: Int)
+    {
         let alone = leases.first(prefix: queue.aloneLeases)
-        guard count > 0, alone?.value.owner != claim.worker else { return [] }
+        guard count > 0, alone?.value.owner != claim.worker else { return ([], 0) }
         var isolation = Isolation(claim, mayTakeAlone: alone == nil)
         var steps: [Step] = []
         var (taken, bytes, examined) = (0, 0, 0)
@@ -143,13 +146,12 @@ struct QueueView {
             }
             return taken < count && bytes < Self.maximumClaimedBytes && examined < Self.maximumExamined
         }
-        return steps
+        return (steps, examined)
     }
 
     /// False for a waiting key that a failed key or a newer waiting key overrides, or whose ID no worker could report.
     private func isCurrent(_ job: JobEntry) -> Bool {
-        guard (1...Key.maximumCount).contains(job.id.count), Key.isText(job.id), !keys.contains(queue.failed(job.id))
-        else { return false }
+        guard QueueLayout.isJobID(job.id), !keys.contains(queue.failed(job.id)) else { return false }
         return index.keys(of: job.id, in: queue).count == 1 || waiting(job.id)?.key == job.key
     }
 }

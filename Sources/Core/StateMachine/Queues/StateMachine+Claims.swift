@@ -1,4 +1,5 @@
 import Bytes
+import Raft
 
 // The claims of workers: the start of an attempt, its outcome, and the death of its worker.
 extension StateMachine {
@@ -16,7 +17,9 @@ extension StateMachine {
         for job in view(of: queue).orphans { bury(job, in: queue) }
         // A broken worker must not use up a job's attempts before the others have had a chance.
         let failed = Set(outcomes.lazy.filter { $0.result == .error }.map(\.id))
-        for step in steps(of: claim, count: Int(claim.count), skipping: failed, in: queue, at: queueTime) {
+        let (steps, examined) = steps(of: claim, count: Int(claim.count), skipping: failed, in: queue, at: queueTime)
+        noteWork(on: examined)
+        for step in steps {
             switch step {
             case .drop(let job): write(job.key, nil)
             case .setAside(let job):
@@ -33,7 +36,7 @@ extension StateMachine {
 
     func steps(
         of claim: JobClaim, count: Int, skipping skipped: Set<[UInt8]> = [], in queue: QueueLayout, at now: UInt64
-    ) -> [QueueView.Step] {
+    ) -> (steps: [QueueView.Step], examined: Int) {
         let free = isFull ? Self.limitsWhenFull.running - keys.map.count(prefix: queue.running()) : count
         return view(of: queue).steps(of: claim, count: min(count, free), skipping: skipped, at: now)
     }
@@ -136,6 +139,8 @@ extension StateMachine {
     @discardableResult
     private mutating func bury(_ job: JobEntry, in queue: QueueLayout) -> ClaimOutcome.Effect {
         guard end(job, in: queue) != nil else { return .stale }
+        // A claim would drop its waiting key, which may also be longer than any API allows.
+        guard QueueLayout.isJobID(job.id) || diskFormat < .v11 else { return .stale }
         // A job that was to run alone has not started while its worker held others.
         let hasRun = job.progress.isAlone || !job.progress.lease.utf8.starts(with: queue.aloneLeases)
         let deaths = job.progress.deaths + (hasRun ? 1 : 0)

@@ -106,6 +106,7 @@ struct StateLoader: Sendable {
         state.sessionStages = SessionStages(logs: try sessionStages.finish())
         state.sessionStages.handOverBlocks(to: &state.sessionLogs.archive)
         state.heapTags = heapTags.finish()
+        state.leases.finishRestoring()
         state.mcpSessions.news = RecentChanges(after: state.position.index)
         state.changedSessionLogs = RecentChanges(after: state.position.index)
         guard state.itemCounts == counts else {

@@ -285,12 +285,14 @@ struct StorageFlags: ParsableArguments {
         value: "size")
     var maxSessionSize: String?
 
-    @Option(help: "Take a snapshot and compact the log after this many entries. (default: 200000)", value: "n")
+    @Option(
+        help: "Take a snapshot and compact the log after this many entries, or changes of keys. (default: 200000)",
+        value: "n")
     var snapshotEntries: String?
 
     @Option(
         help:
-            "Hold the disk format at this version, so that an upgrade can be rolled back. Set it on every node; the lowest is 9. (default: the newest that all members support)",
+            "Hold the disk format at this version, so that an upgrade can be rolled back. Set it on every node; the lowest is 10. (default: the newest that all members support)",
         value: "n")
     var maxFormat: String?
 }

@@ -22,9 +22,7 @@ extension ClusterClient {
                 let receiver: SnapshotReceiver = try SnapshotReceiver(sink)
                 var time: UInt64?
                 var failure: (any Error)?
-                let format = HTTPHeader("Raftd-Max-Format", String(DiskFormat.newest.rawValue))
-                let request = HTTPClientRequest(
-                    .get, "/v1/backup", headers: [HTTPHeader("Raftd-Packs", "omit"), format])
+                let request = HTTPClientRequest(.get, "/v1/backup", headers: [HTTPHeader("Raftd-Packs", "omit")])
                 let end: StreamEnd = stream(request, from: address) { bytes in
                     time = time ?? Moment.unixMilliseconds
                     do { try receiver.add(bytes) } catch { failure = error }

@@ -122,8 +122,6 @@ enum ErrorCodes {
         private_only | 403 | A port without authentication was called from a public address | Enable TLS and tokens
         quota_exceeded | 507 | The write would exceed `--max-state-size` | Delete data, or raise the option on every \
         member
-        raftctl_too_old | 409 | The cluster has a continuous backup, and this `raftctl` cannot read its disk format | \
-        Upgrade `raftctl`
         request_timeout | 408 | The headers or the body did not arrive in time | Retry
         retry_table_full | 503 | The cluster holds too many recent idempotency keys | Retry after `Retry-After`
         revision_mismatch | 412 | The session log is not at the expected revision. The body has `revision` | Read \

@@ -95,8 +95,7 @@ extension QueryParameter {
     static let info = QueryParameter("info", flag, "Also return the description of the session log, as `info`.")
     static let attached = QueryParameter(
         "attached", "boolean",
-        "Also delete the log's replies, pending messages and paused run. The default, unless If-Match names a revision."
-    )
+        "Also delete the log's replies, pending messages and paused run. True by default.")
     static let stageID = QueryParameter("id", "Name", "The id of the stage.", isRequired: true)
     static let fields = QueryParameter(
         "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,

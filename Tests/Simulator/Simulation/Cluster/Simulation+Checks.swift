@@ -78,7 +78,7 @@ extension Simulation {
         let first = max(node.observedLog.applied + 1, replica.raft.log.base.index)
         for index in first...last where index > 0 { try checkApplied(index, node, replica) }
         node.observedLog.applied = last
-        guard last == model.lastApplied else { return }
+        guard settings.hasModel, last == model.lastApplied else { return }
         try compareState(node, replica)
         if model.contents.lastChange >= first {
             try checkArchive(node, replica.stateMachine)
@@ -91,6 +91,7 @@ extension Simulation {
         let position = LogPosition(index: index, term: replica.raft.log.term(at: index) ?? 0)
         guard let entry = try clusterLog.noteApplied(position, by: node.nodeID) else { return }
         if let repeated = repeats.note(entry) { counters.add(repeated) }
+        guard settings.hasModel else { return try Readability.check(entry) }
         try model.apply(entry)
         if model.contents.lastChange == index { try checkCopies(model.contents.owed) }
     }

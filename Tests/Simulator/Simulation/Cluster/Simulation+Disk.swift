@@ -86,6 +86,11 @@ extension Simulation {
             node.snapshotStep = nil
             snapshotsWritten += 1
             counters.add(.snapshotMade)
+            do throws(Violation) {
+                try Readability.check(snapshot: writer.result.path, of: node)
+            } catch {
+                fail(error)
+            }
             return deliver(.snapshotWritten(writer.result), to: node.place, boot: node.boot)
         }
         node.snapshotStep = (writer, operations)

@@ -215,6 +215,8 @@ public struct SimulationSettings: Sendable {
     public var founders: Int?
     /// True if nodes may form clusters of their own. That turns off the checks that assume a single log.
     public var hasSeveralClusters: Bool = false
+    /// False if clients send commands that ``Model`` does not know. States are then not compared with it.
+    var hasModel: Bool = true
     /// The directories that every node finds when a purge looks for leftovers.
     public var leftovers: [String] = []
     /// True if machines that start again together have other addresses then, and lost disks are replaced.

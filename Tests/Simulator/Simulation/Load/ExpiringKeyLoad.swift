@@ -4,7 +4,8 @@ import Replica
 import ReplicaTypes
 import StateMachine
 
-/// Clients that write a key with a TTL, and then read or renew it until it is gone.
+/// Clients that write a key with a TTL, and then read or renew it until it is gone. Some write a second key in the
+/// same transaction, renew both through that one, and replace it.
 ///
 /// The checks, by a clock that runs right: no key expires before its TTL, whatever the leaders have logged of it, and
 /// all expire in the end.
@@ -42,19 +43,30 @@ final class ExpiringKeyLoad {
         let key = Self.prefix + "\(count)".utf8
         let milliseconds = UInt64.random(in: Self.times, using: &random)
         let end = simulation.now.advanced(byMilliseconds: milliseconds)
-        let put = Operation.put(key: key, value: [], condition: .none)
-        ask(.write(.expiring(.after(milliseconds: milliseconds), put))) { [unowned self] answer in
-            guard case .outcome(.put(let revision, _)) = answer else { return later { $0.put() } }
-            follow(key, LeaseClaim(name: Lease.name(ofKey: key), token: revision), milliseconds, until: end)
+        let renewed = random.chance(50) ? key : key + " beside".utf8
+        let keys = renewed == key ? [key] : [key, renewed]
+        let transaction = Operation.transaction(
+            Transaction(compare: [], then: keys.map { .put(key: $0, value: []) }, otherwise: []))
+        ask(.write(.expiring(.after(milliseconds: milliseconds), transaction))) { [unowned self] answer in
+            guard let revision = answer?.acknowledgedRevision else { return later { $0.put() } }
+            follow(key, LeaseClaim(name: Lease.name(ofKey: renewed), token: revision), milliseconds, until: end)
         }
+    }
+
+    /// Gives the key of a lease another value and TTL, which ends that lease.
+    private func replace(_ lease: LeaseClaim) {
+        let put = Operation.put(key: Array(lease.name.dropFirst(Lease.keyPrefix.count)), value: [], condition: .none)
+        ask(.write(.expiring(.after(milliseconds: Self.times.lowerBound), put))) { _ in }
     }
 
     private func follow(_ key: [UInt8], _ lease: LeaseClaim, _ milliseconds: UInt64, until end: Instant) {
         later { load in
             let renewedEnd = load.simulation.now.advanced(byMilliseconds: milliseconds)
-            let query: Query = load.random.chance(15) ? .renew([lease]) : .get(key: key)
+            let isOwn = lease.name == Lease.name(ofKey: key)
+            let query: Query = load.random.chance(isOwn ? 15 : 40) ? .renew([lease]) : .get(key: key)
             load.ask(.read(query, .linearizable)) { [unowned load] answer in
                 switch answer {
+                case .renewed([nil]) where !isOwn: load.follow(key, lease, milliseconds, until: end)
                 case .value(nil), .renewed([nil]):
                     if load.simulation.now < end {
                         load.simulation.fail(Violation("\(String(decoding: key, as: UTF8.self)) has expired early"))
@@ -62,6 +74,7 @@ final class ExpiringKeyLoad {
                     load.later { $0.put() }
                 case .renewed:
                     load.simulation.counters.add(.keyRenewed)
+                    if !isOwn, load.random.chance(40) { load.replace(lease) }
                     load.follow(key, lease, milliseconds, until: renewedEnd)
                 default: load.follow(key, lease, milliseconds, until: end)
                 }

@@ -201,7 +201,7 @@ struct SmallFileTests {
 
     @Test(
         "The file has the number of its format, by which older binaries reject it",
-        arguments: [(.v4, 4), (.v5, 5), (.v10, 10)] as [(DiskFormat, Int)])
+        arguments: [(.v4, 4), (.v5, 5), (.v10, 10), (.v11, 11)] as [(DiskFormat, Int)])
     func formatOfNewerLogs(contents: DiskFormat, version: Int) throws {
         let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster, diskFormat: contents)
         #expect(text(format.encode()).hasPrefix(#"{"format_version":\#(version),"#))
@@ -213,10 +213,10 @@ struct SmallFileTests {
 
     @Test("A newer FORMAT is refused by its version, whatever else it holds; any damage is corruption")
     func formatRefusals() {
-        #expect(throws: FormatFile.Failure.newer(version: 11)) {
-            try FormatFile.decode(Array(#"{"format_version":11,"shape":"new"}"#.utf8))
+        #expect(throws: FormatFile.Failure.newer(version: 12)) {
+            try FormatFile.decode(Array(#"{"format_version":12,"shape":"new"}"#.utf8))
         }
-        #expect(FormatFile.Failure.newer(version: 11).description.contains("newer raftd"))
+        #expect(FormatFile.Failure.newer(version: 12).description.contains("newer raftd"))
         let bytes = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster).encode()
         for place in 0..<bytes.count * 8 {
             var damaged = bytes

@@ -26,7 +26,7 @@ import Tiers
         simulation.start(3)
         let refusal = try simulation.refusal(of: .join(node, asLearner: asLearner), at: 1)
         #expect(
-            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.12"),
+            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.13"),
             "\(refusal)")
         #expect(simulation.committed.members.count == 3)
         simulation.kill(3)

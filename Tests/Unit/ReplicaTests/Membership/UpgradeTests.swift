@@ -15,6 +15,18 @@ import Tiers
     private static let addJob = ClientRequest.Body.write(
         .queue(QueueCommand(QueueLayout([0x71]), .add([NewJob(id: [0x61], record: Array(#"{"data":1}"#.utf8))]))))
 
+    /// The last release's features work in its format.
+    private func expectJobsAndAttachedLogs(in simulation: Simulation) throws {
+        guard case .outcome(.queue(.added([true], _))) = try simulation.ask(Self.addJob, at: 1) else {
+            throw Violation("not added: \(simulation.troubles)")
+        }
+        let deletion = Operation.session(SessionCommand([0x63], .delete, attached: AttachedLogs()))
+        _ = try simulation.ask(.write(deletion), at: 1)
+        let log = try #require(simulation.leader?.replica?.raft.log)
+        let commands = (1...log.lastIndex).compactMap(log.entry(at:)).filter { $0.kind == .command }
+        #expect(try commands.contains { try Command.decode(payload: $0.payload).operation == deletion })
+    }
+
     private func cluster(_ change: (SimulatedNode) -> Void, seed: UInt64 = 1) -> Simulation {
         let simulation = Simulation(SimulationSettings(), seed: seed)
         simulation.nodes.forEach(change)
@@ -64,40 +76,31 @@ import Tiers
         try simulation.form(without: 2)
         try simulation.put("key", "value", at: 0)
         try expect(.oldestWritable, in: simulation)
-        guard
-            case .failed(.upgradePending(let reason)) = try simulation.ask(Self.addJob, at: 0, withinMilliseconds: 9000)
-        else { throw Violation("not rejected: \(simulation.troubles)") }
-        #expect(reason.contains("waits for n3"), "\(reason)")
+        try expectJobsAndAttachedLogs(in: simulation)
+        #expect(try simulation.replica(0).upgradeDelay(to: .newest).contains("waits for n3"))
         simulation.start(2)
         try expect(.newest, in: simulation)
     }
 
     @Test(.slow) func aMemberOfTheLastReleaseKeepsItsFormat() throws {
-        let simulation = cluster { if $0.place == 2 { $0.version = "0.11.0" } }
-        simulation.nodes[2].maxFormat = .v9
+        let simulation = cluster { if $0.place == 2 { $0.version = "0.12.0" } }
+        simulation.nodes[2].maxFormat = .v10
         simulation.restart(2)
-        try expect(.v9, in: simulation)
-        guard case .failed(.upgradePending(let reason)) = try simulation.ask(Self.addJob, at: 1) else {
-            throw Violation("not rejected: \(simulation.troubles)")
-        }
-        #expect(reason.contains("n3 (0.11.0)"), "\(reason)")
+        try expect(.v10, in: simulation)
+        try expectJobsAndAttachedLogs(in: simulation)
+        #expect(try simulation.replica(1).upgradeObstacle(to: .newest)?.contains("n3 (0.12.0)") == true)
         simulation.nodes[2].version = Version.current
         simulation.nodes[2].maxFormat = .newest
         simulation.restart(2)
         try expect(.newest, in: simulation)
-        guard case .outcome(.queue(.added([true], _))) = try simulation.ask(Self.addJob, at: 1) else {
-            throw Violation("not added: \(simulation.troubles)")
-        }
     }
 
     @Test(.slow) func theFormatIsHeldUntilALeaderLacksTheSetting() throws {
-        let simulation = cluster { $0.maxFormat = .v9 }
-        try expect(.v9, in: simulation)
-        #expect(try simulation.replica(0).status(now: simulation.now).heldFormat == .v9)
-        guard case .failed(.upgradePending(let reason)) = try simulation.ask(Self.addJob, at: 1) else {
-            throw Violation("not rejected: \(simulation.troubles)")
-        }
-        #expect(reason.contains("--max-format"), "\(reason)")
+        let simulation = cluster { $0.maxFormat = .v10 }
+        try expect(.v10, in: simulation)
+        #expect(try simulation.replica(0).status(now: simulation.now).heldFormat == .v10)
+        try expectJobsAndAttachedLogs(in: simulation)
+        #expect(try simulation.replica(1).upgradeObstacle(to: .newest)?.contains("--max-format") == true)
         for node in simulation.nodes {
             node.maxFormat = .newest
             simulation.restart(node.place)
@@ -105,7 +108,7 @@ import Tiers
         }
         try expect(.newest, in: simulation)
         // The setting cannot take it back.
-        simulation.nodes[0].maxFormat = .v9
+        simulation.nodes[0].maxFormat = .v10
         simulation.restart(0)
         try expect(.newest, in: simulation)
         #expect(try simulation.replica(0).status(now: simulation.now).heldFormat == nil)

@@ -67,22 +67,29 @@ import Tiers
         #expect(try simulation.replica(0).stateMachine.lease([0x6C]) != nil)
     }
 
-    @Test(.slow) func everyTTLRestartsAtTheUpgrade() throws {
+    /// The renewal is stored under the last lease, which a new leader reaches some turns after the first.
+    @Test(.slow, arguments: [DiskFormat.oldestWritable, .newest])
+    func aRenewalCoversAKeyThatSortsLongBefore(format: DiskFormat) throws {
         let simulation = Simulation(SimulationSettings(), seed: 1)
-        for node in simulation.nodes { node.maxFormat = .v9 }
+        for node in simulation.nodes { node.maxFormat = format }
         simulation.startAll()
-        try simulation.wait { simulation.hasConverged && simulation.hasFormat(.v9) }
-        let lease = try put(seconds: 10, in: simulation)
-        simulation.run(forMilliseconds: 8000)
-        // The log does not have this renewal.
-        _ = try simulation.ask(.read(.renew([lease]), .linearizable), at: 0)
-        for node in simulation.nodes {
-            node.maxFormat = .newest
-            simulation.restart(node.place)
+        try simulation.wait { simulation.hasConverged && simulation.hasFormat(format) }
+        func put(_ keys: [[UInt8]], seconds: UInt64) throws -> UInt64 {
+            let puts = Transaction(compare: [], then: keys.map { .put(key: $0, value: []) }, otherwise: [])
+            _ = try simulation.ask(.write(.expiring(.after(milliseconds: seconds * 1000), .transaction(puts))), at: 0)
+            return try #require(simulation.leader?.replica?.stateMachine.get(keys[0])?.revision)
         }
-        simulation.run(forMilliseconds: 9900)
-        #expect(simulation.hasFormat(.newest) && isThere(in: simulation))
-        #expect(simulation.run(withinMilliseconds: 5000) { !isThere(in: simulation) })
+        for batch in 0..<21 { _ = try put((0..<100).map { Array("expiring m\(batch)-\($0)".utf8) }, seconds: 3600) }
+        let last = Array("expiring z".utf8)
+        let lease = LeaseClaim(name: Lease.name(ofKey: last), token: try put([Self.key, last], seconds: 8))
+        for _ in 0..<4 {
+            simulation.run(forMilliseconds: 3000)
+            _ = try simulation.ask(.read(.renew([lease]), .linearizable), at: 0)
+        }
+        var random = SeededRandom(seed: 1)
+        try changeLeader(in: simulation, &random, for: 6000)
+        #expect(isThere(in: simulation), "\(simulation.troubles)")
+        #expect(simulation.run(withinMilliseconds: 8000) { !isThere(in: simulation) })
     }
 
     @Test(.slow) func theLogRestsOnceNoKeyHasATTL() throws {

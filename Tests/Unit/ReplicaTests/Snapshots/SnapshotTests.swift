@@ -24,6 +24,30 @@ import Tiers
 
     static let value = String(repeating: "v", count: 200)
 
+    /// The entries are few and small, and the state is larger than their log.
+    @Test(.slow) func theWorkOfEntriesMakesASnapshotDue() throws {
+        var settings = SimulationSettings()
+        settings.replica.snapshotEntries = 1000
+        settings.replica.snapshotLogBytes = 1 << 30
+        let simulation = try Simulation.formed(settings)
+        func write(_ action: QueueCommand.Action) throws {
+            _ = try simulation.ask(.write(.queue(QueueCommand(QueueLayout([0x71]), action))), at: 0)
+        }
+        let jobs = (0..<50).map { NewJob(id: Array("\($0)".utf8), record: Array(#"{"data":1}"#.utf8)) }
+        for _ in 0..<40 {
+            try write(.add(jobs))
+            try write(.cancelAll(prefix: [0x31]))
+            for job in jobs.prefix(2) { try write(.cancel(id: job.id, .none)) }
+            try write(.add(jobs.map { NewJob(id: $0.id, record: $0.record, replaces: true) }))
+        }
+        try simulation.converge()
+        for node in simulation.nodes {
+            let replica = try #require(node.replica)
+            #expect(replica.stateMachine.lastApplied < 300)
+            #expect(replica.snapshotPosition.index > replica.stateMachine.lastApplied / 2)
+        }
+    }
+
     @Test(.slow) func theLogStaysBounded() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         let (leader, _) = try simulation.roles()

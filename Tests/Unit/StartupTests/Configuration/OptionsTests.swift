@@ -330,7 +330,7 @@ import Tiers
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.12.0"))
+        #expect(parse("--version") == .print("raftd 0.13.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {

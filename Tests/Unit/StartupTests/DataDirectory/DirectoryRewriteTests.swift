@@ -46,7 +46,7 @@ import Testing
         #expect(try folder.mode("cluster-n1") == 0o700)
     }
 
-    @Test(arguments: [DiskFormat.v9, .v10])
+    @Test(arguments: [DiskFormat.oldestWritable, .newest])
     func theDirectoryHasTheFormatOfItsState(format: DiskFormat) throws {
         let identity = Identity(nodeID: "n1", instance: .random())
         let configuration = Configuration(
