@@ -83,10 +83,9 @@ public enum Daemon {
         }
         let runtime = try NodeRuntime(
             driver, options, on: ports, certificates, connections: limit, operatorToken: operatorToken)
-        // A standalone node announces too, since the state machine knows the limit on the state only from that.
         replica.announce(
-            clientAddress: options.cluster == nil ? nil : runtime.clientAddress, version: Version.current,
-            maxValueSize: UInt64(options.maxValueSize))
+            clientAddress: runtime.clientAddress, version: Version.current, maxValueSize: UInt64(options.maxValueSize),
+            isStandalone: options.cluster == nil)
         warnIfUnreachable(options, resolver, logger)
         // Logs that the node is ready, with its actual ports.
         logger.info("ready", metadata: runtime.metadata.merging(["data": "\(directory.path)"]) { $1 })

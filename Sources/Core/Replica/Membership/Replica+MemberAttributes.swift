@@ -11,6 +11,8 @@ struct AttributePublication {
     }
     /// Makes them once the limit of the state is known.
     var make: ((_ maxStateSize: UInt64) -> MemberAttributes)?
+    /// The same for a standalone node, until its state needs them.
+    var makeWhenNeeded: ((_ maxStateSize: UInt64) -> MemberAttributes)?
     /// True if the state had them at the start of this flush.
     var isPublished: Bool = false
     /// The last applied index when `isPublished` was found.
@@ -19,18 +21,29 @@ struct AttributePublication {
 
 extension Replica {
     /// Publishes this node's client address and limits, as soon as it is a member and there is a leader.
-    /// - Parameter clientAddress: `host:port`; `nil` for a node without a client port
-    public func announce(clientAddress: String?, version: String, maxValueSize: UInt64) {
-        publication.make = { [identity] maxStateSize in
+    /// - Parameters:
+    ///   - clientAddress: `host:port`; `nil` for a node without a client port.
+    ///   - isStandalone: true if no other node reads them. The state machine still needs the limit on the state, so
+    ///     they are published once half of that is used. A small store thus has only its clients' revisions.
+    public func announce(clientAddress: String?, version: String, maxValueSize: UInt64, isStandalone: Bool = false) {
+        let make = { [identity] (maxStateSize: UInt64) in
             MemberAttributes(
-                instance: identity.instance, nodeID: identity.nodeID, clientAddress: clientAddress, version: version,
-                maxStateSize: maxStateSize, maxValueSize: maxValueSize)
+                instance: identity.instance, nodeID: identity.nodeID, clientAddress: isStandalone ? nil : clientAddress,
+                version: version, maxStateSize: maxStateSize, maxValueSize: maxValueSize)
         }
+        if isStandalone { publication.makeWhenNeeded = make } else { publication.make = make }
         publication.attributes = stateLimit.flatMap { publication.make?($0) }
     }
 
     /// Writes the attributes if the state lacks them, like a client's write.
     func publishAttributes(now: Instant) {
+        if let make = publication.makeWhenNeeded {
+            guard let limit = stateLimit,
+                UInt64(stateMachine.contentBytes) > limit / 2 || !stateMachine.memberAttributes.isEmpty
+            else { return }
+            publication.makeWhenNeeded = nil
+            publication.attributes = make(limit)
+        }
         if publication.isPublished, publication.comparedAt == stateMachine.lastApplied { return }
         publication.comparedAt = stateMachine.lastApplied
         let isPublished: Bool = publication.attributes.map(stateMachine.memberAttributes.contains) ?? false
