@@ -238,7 +238,7 @@ struct CommandTests {
             [2, 0, 2, 0, 1, 0x6B],  // a flag of 2 for the client's key
             [2, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 0, 1, 0x6B],  // an empty client's key
             [1, 0, 3, 0, 0, 0],  // a transaction in the plain format
-            [2, 0, 0, 7, 0, 0, 0],  // an operation that is not known yet
+            [2, 0, 0, 7, 0, 0, 0],  // a session log without a name
             [2, 0, 0, 10, 5],  // an unknown change of the tokens
             [2, 0, 0, 10, 1, 1, 0x74, 0, 0, 0, 0, 0, 0, 0],  // a token without a secret
             anonymous + [0, 0, 1, 5, 0, 0, 0, 0, 0],  // rules for an unknown kind
@@ -264,6 +264,15 @@ struct CommandTests {
     )
     func refused(bytes: [UInt8]) {
         #expect(throws: ByteReader.Failure.self) { try Command.decode(bytes) }
+    }
+
+    /// A node stops at an unknown operation, since other members have applied it. It skips a malformed one.
+    @Test func theOperationsAfterTheLastAreUnknown() {
+        let last = Command(.keyClock(.renew([]))).encode()[3]
+        for number in 1...UInt8.max {
+            let failure = #expect(throws: ByteReader.Failure.self) { try Command.decode([2, 0, 0, number, 0xFF]) }
+            #expect((failure == .unknown("the operation \(number) is unknown")) == (number > last), "\(number)")
+        }
     }
 
     @Test("a request that completes itself is refused")

@@ -132,7 +132,13 @@ test("tokens, CA text and addresses work as editors and shells save them", async
 });
 
 test("without the authority no node is trusted", async () => {
-  await assert.rejects(new Client(urls[0], { timeout: 0.5 }).put("a", ""), { name: "Unavailable" });
+  // On a busy machine, an attempt can time out before its handshake.
+  let failure;
+  for (let attempt = 0; attempt < 60 && !/certificate/.test(failure?.message); attempt++) {
+    failure = await new Client(urls[0], { timeout: 0.5 }).put("a", "").catch((error) => error);
+    assert.equal(failure.name, "Unavailable");
+  }
+  assert.match(failure.message, /unable to verify the first certificate|self.signed certificate/);
   assert.throws(() => new Client(...urls, { authority: file }), /not its name/);
 });
 

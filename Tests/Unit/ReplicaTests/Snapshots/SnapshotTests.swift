@@ -87,9 +87,16 @@ import Tiers
 
     @Test(.slow) func aRestartFromASnapshotGivesTheSameState() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
-        for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: 0) }
+        // Each write has its own value. Every tenth key is written once, so that only the snapshot has it.
+        var values: [String: String] = [:]
+        for number in 0..<300 {
+            let key = number.isMultiple(of: 10) ? "once-\(number)" : "key-\(number % 30)"
+            values[key] = "\(number) \(SnapshotTests.value)"
+            try simulation.put(key, "\(number) \(SnapshotTests.value)", at: 0)
+        }
         try simulation.converge()
         let before = try #require(simulation.nodes[0].replica).raft.clusterID
+        let stored = try simulation.replica(0).stateMachine
         for node in simulation.nodes { simulation.crash(node.place) }
         simulation.startAll()
         for node in simulation.nodes {
@@ -99,8 +106,13 @@ import Tiers
             )
         }
         try simulation.converge()
-        #expect(try simulation.get("key-0", at: 1) == SnapshotTests.value)
-        #expect(try simulation.get("key-29", at: 2) == SnapshotTests.value)
+        for place in simulation.nodes.indices {
+            let state = try simulation.replica(place).stateMachine
+            for (key, value) in values {
+                let found = state.get(Array(key.utf8))
+                #expect(found?.value == Array(value.utf8) && found == stored.get(Array(key.utf8)), "\(key)")
+            }
+        }
         #expect(simulation.nodes[0].replica?.raft.clusterID == before)
     }
 
