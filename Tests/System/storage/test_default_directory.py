@@ -153,6 +153,29 @@ def test_a_volume_at_tmp_outlasts_the_home(on_disk, new_node, kind, before):
     assert "paid" in machine.run("/mnt/raftctl", "inspect", "--data=order").output
 
 
+def test_a_restore_replaces_the_link_to_a_lost_home(on_disk, programs, node):
+    assert api(node).put("order", "paid").status == 201
+    assert run(programs.raftctl, "backup", on_disk.tmp / "backup", "--endpoints", node.url).status == 0
+    on_disk.old_root.mkdir()
+    (on_disk.old_root / "cluster-node1").symlink_to("/srv/.local/state/raftd/cluster-node1")
+    on_disk.cover("/srv", "tmpfs")
+    member = on_disk.node()
+    target = [DEFAULT, "--node-id=node1", f"--advertise-addr={member.cluster_address}"]
+    assert on_disk.run("/mnt/raftctl", "restore", "/tmp/backup", *target).status == 0
+    expect_stored(member)
+
+
+@pytest.mark.parametrize("owner", [0, 4242])
+def test_a_container_does_not_start_beside_another_users_folder(on_disk, owner):
+    on_disk.old_root.mkdir()
+    os.chown(on_disk.old_root, owner, owner)
+    on_disk.cover("/srv", "tmpfs")
+    on_disk.user = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    for more in [], ["--check-config"]:
+        status, output = on_disk.run(*on_disk.node().arguments, *more)
+        assert status == 1 and "belongs to another user" in output, output
+
+
 def test_a_volume_below_the_home_is_used(on_disk):
     (on_disk.tmp / "volume").mkdir()
     on_disk.cover("/srv", "tmpfs")
@@ -189,6 +212,8 @@ def test_another_home_does_not_hide_the_data(machine):
     for more in [], ["--check-config"]:
         status, output = machine.run("env", "HOME=/srv/other", *node.arguments, *more)
         assert status == 1 and "/srv/.local/state/raftd/cluster-node1" in output and "/srv/other/.local" in output
+    inspection = ["/mnt/raftctl", "inspect", f"{DEFAULT}/cluster-node1", "--data=order"]
+    assert "paid" in machine.run("env", "HOME=/srv/other", *inspection).output
     expect_stored(node)
 
 

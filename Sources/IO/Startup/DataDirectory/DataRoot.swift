@@ -16,7 +16,7 @@ public struct DataRoot: Sendable, Equatable {
     let path: String
     public let isDefault: Bool
     let home: String?
-    private let user: uid_t = geteuid()
+    let user: uid_t = geteuid()
 
     /// - Parameter home: evaluated only for the default path, since the look-up may ask a directory service.
     init(_ path: String, home: @autoclosure () -> String?, defaultPath: String = defaultPath) {
@@ -53,41 +53,13 @@ public struct DataRoot: Sendable, Equatable {
         if try outlastsHome(name), try mkdir(path, PrivateFolder.mode) == 0 ? true : outlastsHome(name) {
             let given: String = "\(path)/\(name)"
             reportLink(besides: given)
-            // discarded: `DataFolder` rejects a link that is left
-            if linkedDirectory(name) != nil { _ = unlink(given) }
+            removeUnusedLink(name)
             return given
         }
         let move: DirectoryMove = try move(of: name)
         reportLink(besides: move.target)
         try move.run(lockWaitMilliseconds: lockWaitMilliseconds) { report(Report(level: .info, message: $0)) }
         return move.target
-    }
-
-    /// A warning if raftd's own link for a node leads to a missing directory, or to data that is not in `directory`.
-    func strayLink(_ name: String, besides directory: String) -> String? {
-        guard isDefault, !isRootInPlace, let linked = linkedDirectory(name) else { return nil }
-        let link: String = "\(path)/\(name) leads to \(Printable.text(linked))"
-        guard let resolved = Mounts.resolved(linked) else {
-            return "\(link), which no longer exists. Unless it was moved or removed on purpose, its data is lost"
-        }
-        guard DirectoryMove.hasData(resolved), resolved != Mounts.resolved(directory) else { return nil }
-        return "\(link), which has other data than \(Printable.text(directory)). This node uses the latter"
-    }
-
-    /// Makes the default path lead to a directory in the home.
-    /// - Returns: the reason if that is impossible. The node works without the link.
-    func link(_ name: String, to directory: String) -> String? {
-        let link: String = "\(path)/\(name)"
-        guard isDefault, directory == folderInHome.map({ "\($0)/\(name)" }), Self.target(of: link) != directory else {
-            return nil
-        }
-        // discarded: the link then fails, with the reason
-        _ = mkdir(path, PrivateFolder.mode)
-        guard isTrusted else { return "\(link) is not linked to \(directory), since \(path) is not this user's" }
-        // discarded: as above. Only a link to another home, or an empty folder, is removed
-        _ = Self.target(of: link) == nil ? rmdir(link) : unlink(link)
-        guard symlink(directory, link) != 0 else { return nil }
-        return DiskFailure(operation: "link \(directory) as", path: link, code: errno).description
     }
 
     /// The directories of all nodes, and what else lies beside them.
@@ -101,15 +73,15 @@ public struct DataRoot: Sendable, Equatable {
 
     // MARK: The default path
 
-    private var folderInHome: String? { home.map { NodeDirectory.path(Self.stateFolder, in: $0) } }
+    var folderInHome: String? { home.map { NodeDirectory.path(Self.stateFolder, in: $0) } }
 
-    private var isRootInPlace: Bool {
+    var isRootInPlace: Bool {
         guard let status = Self.status(path) else { return false }
         return status.st_mode & S_IFMT == S_IFLNK ? [0, user].contains(status.st_uid) : Mounts.isMountPoint(path)
     }
 
     /// False if another user could replace what is in the folder.
-    private var isTrusted: Bool {
+    var isTrusted: Bool {
         Self.status(path).map { $0.st_mode & S_IFMT == S_IFDIR && [0, user].contains($0.st_uid) } ?? false
     }
 
@@ -133,37 +105,15 @@ public struct DataRoot: Sendable, Equatable {
         guard let folderInHome, Mounts.isEphemeral("\(folderInHome)/\(name)"), !Mounts.isEphemeral(path),
             !DirectoryMove(name: name, from: path, to: folderInHome).hasArrived
         else { return false }
-        guard Self.status(path) == nil || isTrusted, Self.status(given)?.st_uid ?? user == user else {
+        guard Self.status(path) != nil else { return access(PrivateFolder.parent(of: path), W_OK) == 0 }
+        guard isTrusted, Self.status(given).map({ $0.st_uid == user }) ?? (access(path, W_OK) == 0) else {
             throw StartFailure(
                 """
-                \(Printable.text(folderInHome)) is in memory or in a container's own layer, and \(given) belongs to \
+                \(Printable.text(folderInHome)) is in memory or in a container's own layer, and \(path) belongs to \
                 another user: run raftd as that user, or set --data-dir to a directory on persistent storage
                 """)
         }
         return true
-    }
-
-    /// The directory in a home to which this user's raftd has linked the default path.
-    private func linkedDirectory(_ name: String) -> String? {
-        let link: String = "\(path)/\(name)"
-        guard isTrusted, Self.status(link)?.st_uid == user, Self.isLinkToHome(link, name) else { return nil }
-        return Self.target(of: link)
-    }
-
-    /// - Throws: if the link leads to a home that has data or cannot be read, and this home has none.
-    private func checkOtherHome(_ name: String) throws(StartFailure) {
-        func hasData(_ folder: String) -> Bool { DirectoryMove(name: name, from: nil, to: folder).hasArrived }
-        guard let linked = linkedDirectory(name), case let other = PrivateFolder.parent(of: linked),
-            other != folderInHome, folderInHome.map(hasData) != true,
-            hasData(other) || access(linked, F_OK) != 0 && errno == EACCES
-        else { return }
-        let own: String = folderInHome.map { Printable.text("\($0)/\(name)") } ?? "this user's home"
-        throw StartFailure(
-            """
-            \(path)/\(name) leads to this node's data in \(Printable.text(linked)), but with the present HOME the \
-            node would start empty in \(own). To use that data, give --data-dir \(Printable.text(other)). To start \
-            empty, remove the link
-            """)
     }
 
     private func move(of name: String) throws(StartFailure) -> DirectoryMove {
@@ -200,17 +150,6 @@ public struct DataRoot: Sendable, Equatable {
         throw StartFailure(
             "the default data directory is ~/\(Self.stateFolder), but \(problem): set --data-dir to a directory on persistent storage"
         )
-    }
-
-    /// True for a link that raftd has made, for any home directory.
-    private static func isLinkToHome(_ link: String, _ name: String) -> Bool {
-        target(of: link)?.hasSuffix("/\(stateFolder)/\(name)") == true
-    }
-
-    private static func target(of link: String) -> String? {
-        var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
-        let count: Int = readlink(link, &buffer, buffer.count)
-        return count < 0 ? nil : String(decoding: buffer[..<count], as: UTF8.self)
     }
 
     /// The status of a name itself, also of a link; `nil` if it is absent or out of this user's reach.

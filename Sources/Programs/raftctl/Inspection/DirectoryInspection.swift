@@ -29,7 +29,9 @@ struct DirectoryInspection {
         let parent = DataRoot(PrivateFolder.parent(of: String(path.reversed().drop { $0 == "/" }.reversed())))
         do {
             // The default path lacks its links after a reboot.
-            let path = parent.isDefault && NodeDirectory.isName(name) ? try parent.find(name) : path
+            let isElsewhere =
+                parent.isDefault && NodeDirectory.isName(name) && !StandardIO.exists("\(path)/\(FormatFile.path)")
+            let path = isElsewhere ? try parent.find(name) : path
             let root = DataRoot(path)
             let names = root.isDefault ? [] : try FileDirectoryImage(directory: path).names(in: "")
             let known = [

@@ -153,6 +153,7 @@ struct RestoreCommand: ParsableCommand {
     }
 
     private func checkIsNew() throws {
+        DataRoot(dir).removeUnusedLink(NodeDirectory.name(memberID: nodeID))
         if try PrivateFolder.exists(path) {
             throw ToolFailure("\(path) already exists: move it, or choose another directory")
         }
