@@ -26,7 +26,10 @@ extension Repository {
         var names: [String] = []
         let unknown: Listing = indexes.filter { BackupID($0.key) == nil && !$0.key.hasSuffix(".partial") }
         try store.readListed(unknown, in: .indexes) { name, source in
-            if BackupIndex.isIndex(try source.readAll()) { names.append(name) }
+            var damage: [DamagedObject] = []
+            // What cannot be read, such as a folder, counts only if its name has a cluster's id.
+            let isIndex = try Repository.noting(&damage) { BackupIndex.isIndex(try source.readAll()) }
+            if isIndex ?? name.contains(/[0-9a-f]{32}/) { names.append(name) }
         }
         return names.min().map {
             """

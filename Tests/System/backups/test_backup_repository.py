@@ -93,7 +93,7 @@ def test_clusters_are_restored_and_pruned_separately(raftctl, saved, source):
 
 def test_prune_by_count_removes_unneeded_chunks_and_no_foreign_files(raftctl, saved, location, tmp_path):
     repository = tmp_path / "repo"
-    foreign = {"README", "photos/cat", "chunks/nested/file", f"chunks/{sha256(b'foreign')}"}
+    foreign = {"README", "photos/cat", "chunks/nested/file", "indexes/@eaDir/file", f"chunks/{sha256(b'foreign')}"}
     foreign |= {f"{folder}/notes.txt" for folder in ("backups", "snapshots", "indexes", "chunks", "deletions")}
     for name in foreign:
         (repository / name).parent.mkdir(exist_ok=True)

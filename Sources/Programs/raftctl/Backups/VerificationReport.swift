@@ -52,6 +52,7 @@ struct VerificationReport {
         let brokenLogs: Int = result.backups.count(where: \.hasDamagedLog)
         let partialCount: Int = acceptsPartial ? 0 : result.backups.count { !$0.loss.isEmpty }
         if let conflict = result.conflicts.values.min() { return ToolFailure("\(location): \(conflict)") }
+        if let reason = result.unknownIndex { return ToolFailure(reason) }
         if damagedCount > 0 {
             let advice: String =
                 result.backups.flatMap(\.damage).allSatisfy { $0.reason == .unreadable }
@@ -66,7 +67,6 @@ struct VerificationReport {
                 "the log in \(location) is damaged after \(ShownText.count(brokenLogs, "backup")): \(logAdvice)"
             )
         }
-        if let reason = result.unknownIndex { return ToolFailure(reason) }
         guard partialCount > 0 else { return nil }
         return ToolFailure(
             "partial in \(location): \(partialCount) of \(total). Check raftctl status, or accept them with --allow-missing-contents"
