@@ -16,11 +16,11 @@ struct PEMText {
         }
         // OpenSSL silently skips a block whose first line it does not recognize, which may be a revocation list.
         let present = max(
-            bytes.ranges(of: Array("-----BEGIN".utf8)).count, bytes.ranges(of: Array("-----END".utf8)).count)
+            bytes.ranges(of: Array("---BEGIN".utf8)).count, bytes.ranges(of: Array("---END".utf8)).count)
         guard count >= present else {
             throw TLSError(
                 """
-                only \(count) of its \(present) PEM blocks can be read: a -----BEGIN line is indented, follows other \
+                only \(count) of its \(present) PEM blocks can be read: a -----BEGIN line is indented or damaged, follows other \
                 text or a byte order mark, or ends without LF
                 """)
         }

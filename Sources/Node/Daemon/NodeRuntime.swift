@@ -46,7 +46,7 @@ final class NodeRuntime {
                     })
             }
             server.certificates = certificates
-            driver.certificates = certificates
+            driver.certificateTrouble = { [weak certificates] in certificates?.trouble }
         }
         driver.onExit = { [stdio] in stdio?.restoreModes() }
         driver.hasReaders = { [calls = server.openCalls, isStdio = stdio != nil] in isStdio || calls.count > 0 }

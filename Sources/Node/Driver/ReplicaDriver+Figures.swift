@@ -35,7 +35,7 @@ extension ReplicaDriver {
         if let trouble = turns.trouble(of: replica.identity.nodeID, now: loop.nowNanoseconds) {
             figures.troubles.append(trouble)
         }
-        if let trouble = certificates?.trouble { figures.troubles.append(trouble) }
+        if let trouble = certificateTrouble() { figures.troubles.append(trouble) }
         figures.events = events
         figures.setup = setup
         figures.setup?.keepsAuthentication = requiresTokens || recorder?.hasFailed == false

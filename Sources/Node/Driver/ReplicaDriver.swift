@@ -48,7 +48,8 @@ final class ReplicaDriver: ReplicaAccess {
     var setup: NodeSetup?
     var requiresTokens: Bool = false
     var recorder: MachineRecorder?
-    weak var certificates: CertificateReload?
+    /// Tells why the node has not loaded its changed certificates.
+    var certificateTrouble: () -> Trouble? = { nil }
     /// The last poll of each host that ships the log or stands by.
     var shippers: [(host: String, time: Instant)] = []
     /// The state that a snapshot has replaced, until a worker frees it.

@@ -90,6 +90,9 @@ final class CertificateReload {
             // The same line each minute would tell nothing new.
             if failure != lastFailure {
                 logger.warning("reload failed, and the certificates are unchanged: \(failure)")
+                // The peers may have loaded a list that revokes this node, which only new connections show. With an
+                // expired certificate, the open ones are all that still works.
+                if certificates.expiries.allSatisfy({ $0.time > WallClock.milliseconds / 1000 }) { use(certificates) }
             }
             lastFailure = failure
             timer?.start(afterMilliseconds: Self.retryMilliseconds, repeatingMilliseconds: Self.checkMilliseconds)
