@@ -24,3 +24,14 @@ def test_a_full_standalone_node_shortens_the_reasons_of_jobs(started_node):
     start(node)
     eventually("the node to be ready", lambda: node.is_ready)
     assert api(node).put("more", bytes(100_000)).status == 201
+
+
+def test_the_limit_applies_to_the_first_write_after_a_start(started_node):
+    node = started_node("--max-state-size=2MiB")
+    for number in range(3):
+        assert api(node).put(f"key{number}", bytes(600_000)).status == 201
+    for limit, status in ("1MiB", 507), ("2MiB", 507), ("4MiB", 201):
+        node.stop()
+        node.arguments.append(f"--max-state-size={limit}")
+        start(node)
+        assert api(node).put("more", bytes(600_000)).status == status, limit

@@ -64,12 +64,14 @@ extension Replica {
             lastApplied: stateMachine.lastApplied, commitIndex: raft.commitIndex,
             configuration: raft.configurationPosition)
         guard limits?.basis != basis else { return }
-        // A sole member that starts with a higher limit need not wait until it has announced that.
-        let announced = raft.configuration.members.count > 1 ? stateMachine.memberAttributes : []
+        // The settings apply from the first write on, before this node has settled its limit and announced it.
+        let own = stateLimit ?? max(settings.maxStateSize, settings.outgrownStateSize ?? 0)
         limits = CachedLimits(
             basis: basis, isRemoved: CachedLimits.isRemoved(&raft),
             contentBytes: stateMachine.contentBytes,
-            stateLimit: announced.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
+            stateLimit: stateMachine.memberAttributes.reduce(own) { [identity] in
+                $1.instance == identity.instance ? $0 : min($0, $1.maxStateSize)
+            })
         if discovery.standing != .member || limits.isRemoved { discover(now: now, discovery.noteLog) }
     }
 
