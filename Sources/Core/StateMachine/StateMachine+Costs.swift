@@ -6,6 +6,7 @@ import Etcd
 extension StateMachine {
     /// The work of the entries that were applied since this state was created or loaded, as far as their sizes do not
     /// show it. A unit is about the time to change one key.
+    @inline(__always)
     public var work: UInt64 { keys.changeCount &+ otherWork }
 
     /// Counts work on items that an entry has examined or copied.

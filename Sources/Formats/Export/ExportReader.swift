@@ -147,7 +147,7 @@ public struct ExportReader {
         file = try fields.number(.fileSize).map {
             OpenFile(subject: "file \(record.key.shown)", isSelected: isSelected, line: lines.number, size: $0)
         }
-        guard isSelected else { return }
+        guard isSelected, file != nil || !QueueLayout.isOverlongWaitingKey(record.key) else { return }
         record.key = try renamed(record.key, "the key", maximum: Key.maximumEtcdCount)
         guard file != nil else { return records.append(.key(record)) }
         guard let stored = StoredFile(record), record.ttl == nil else {

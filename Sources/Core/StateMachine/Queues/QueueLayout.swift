@@ -45,6 +45,11 @@ public struct QueueLayout: Sendable, Equatable {
     /// False for an ID that no worker could report. Only a client that writes the keys itself can store one.
     static func isJobID(_ id: [UInt8]) -> Bool { (1...Key.maximumCount).contains(id.count) && Key.isText(id) }
 
+    /// True for a waiting key that no API accepts, which a claim of disk format 10 has written. The next one drops it.
+    public static func isOverlongWaitingKey(_ key: [UInt8]) -> Bool {
+        key.count > Key.maximumEtcdCount && QueueLayout(of: key)?.waitingJob(at: key) != nil
+    }
+
     // MARK: Keys
 
     public func record(_ id: [UInt8] = []) -> [UInt8] { path(Self.jobs, id) }
