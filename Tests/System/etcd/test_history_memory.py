@@ -50,7 +50,8 @@ def test_a_start_keeps_no_value_that_the_log_replaces(started_node):
 @pytest.mark.ci
 @pytest.mark.parametrize("value_size", [1, 256])
 def test_the_history_takes_less_than_it_counts(started_node, value_size):
-    node = started_node("--max-txn-ops=1000", "--segment-size=64MiB")
+    # A snapshot would hold a copy of the state while the memory is measured.
+    node = started_node("--max-txn-ops=1000", "--segment-size=64MiB", "--snapshot-entries=1000000")
     value = b64encode(bytes(value_size)).decode()
     puts = [{"request_put": {"key": b64encode(b"%20d" % at).decode(), "value": value}} for at in range(1000)]
 
