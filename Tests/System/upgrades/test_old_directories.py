@@ -98,6 +98,19 @@ def test_an_uneven_cluster_converges(recorded_cluster, name, order):
     assert api(last).get("tail").status == (404 if last is cluster.nodes[WITH_TAIL] else 200)
 
 
+def test_a_majority_serves_the_data_of_format_9(recorded_cluster):
+    """The member that is down has announced a release that cannot read format 10."""
+    cluster = recorded_cluster("0.11-uneven")
+    *majority, last = cluster.nodes
+    start(*majority)
+    cluster.wait_ready(majority, timeout=60)
+    assert until_served(partial(api(majority[0]).put, value="value"), "early").status == 201
+    start(last)
+    cluster.wait_ready(timeout=60)
+    wait_format(cluster.nodes, NEWEST_FORMAT)
+    expect_recorded_data(last)
+
+
 @pytest.mark.parametrize(
     ("name", "place"),
     tiered([(name, place) for name in CLUSTERS for place in (WITH_TAIL, BEHIND)], in_ci=[("0.1-uneven", BEHIND)]),

@@ -11,8 +11,8 @@ import Tiers
     @Test(
         .slow,
         arguments: [
-            "0.1-uneven", "0.3-uneven", "0.4-uneven", "0.5-uneven", "0.6-uneven", "0.11-held-at-8", "0.11-keys-only",
-            "0.1-full-table", "0.3-full-table", "0.4-etcd-limits",
+            "0.1-uneven", "0.3-uneven", "0.4-uneven", "0.5-uneven", "0.6-uneven", "0.11-uneven", "0.11-held-at-8",
+            "0.11-keys-only", "0.1-full-table", "0.3-full-table", "0.4-etcd-limits",
         ])
     func everyEntryGivesTheRecordedState(name: String) throws {
         let lines = String(decoding: try file("hashes", of: name), as: UTF8.self).split(separator: "\n")

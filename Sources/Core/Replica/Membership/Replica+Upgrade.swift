@@ -19,8 +19,10 @@ extension Replica {
     ///
     /// A member that has announced none does not count for the oldest writable format: a new cluster needs only a
     /// majority, and startup has already closed each member's directory to binaries that would misread the entry.
+    /// From format 9 on, no member counts for it: a majority must serve such data, and an older binary stops at the entry.
     private func awaitedMembers(for format: DiskFormat) -> [(name: String, version: String?)] {
-        raft.configuration.members.compactMap { member in
+        guard format > .oldestWritable || stateMachine.diskFormat < .v9 else { return [] }
+        return raft.configuration.members.compactMap { member in
             guard let instance = member.instance, instance != identity.instance else { return nil }
             guard let announced = stateMachine.attributes(of: instance) else {
                 return format > .oldestWritable ? (member.name, nil) : nil

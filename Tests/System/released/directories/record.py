@@ -75,8 +75,9 @@ class UnevenCluster:
         return self.writer
 
 
-def uneven(release: str, folder: Path) -> Writer:
-    recording = UnevenCluster(folder, int(release.removeprefix("0.")))
+def uneven(release: str, folder: Path, number: int = 0) -> Writer:
+    """`number` selects the ports, and is by default that of the release."""
+    recording = UnevenCluster(folder, number or int(release.removeprefix("0.")))
     with recording.cluster:
         archives = release == "0.6"
         recording.start(release, *(["--archive-after=0"] if archives else []))
@@ -138,6 +139,7 @@ def full_table(writer: Writer, cluster: Cluster) -> None:
 
 RECORDINGS: dict[str, Callable[[Path], Writer]] = {
     **{f"{release}-uneven": partial(uneven, release) for release in ["0.1", "0.3", "0.4", "0.5", "0.6"]},
+    "0.11-uneven": partial(uneven, "0.11", number=12),
     "0.11-held-at-8": held_at_8,
     "0.11-keys-only": partial(lone, "0.11", lambda writer, _: writer.keys("new")),
     "0.1-full-table": partial(lone, "0.1", full_table),
