@@ -111,6 +111,7 @@ extension StateMachine {
         if let refusal = refusal(of: expiry, for: operation.writtenKeys() ?? []) { return refusal }
         let outcome = perform(operation, index: index)
         for key in operation.writtenKeys(outcome) ?? [] { leases.add(LeasedKey(key: key, revision: index), expiry) }
+        leases.finishAdding(at: index)
         return outcome
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Diagnostics
 import Links
 import PeerProtocol
@@ -49,9 +50,17 @@ extension Replica {
     func logRenewal(of claims: [LeaseClaim], for client: ClientRequest.ID, now: Instant) -> Bool {
         guard state.read({ state in claims.contains { state.isKeyLease($0) } }) else { return false }
         needsFlush = true
-        startWrite(.keyClock(.renew(claims)), for: client, now: now)
+        let companions = state.read {
+            $0.companions(ofRenewed: claims, limit: max(0, Self.maximumRenewals - claims.count))
+        }
+        if let number = startWrite(.keyClock(.renew(claims + companions)), for: client, now: now) {
+            writes.waiting[number]?.companionCount = companions.count
+        }
         return true
     }
+
+    /// The most leases in the entry of a renewal, as in one request.
+    private static let maximumRenewals = 1000
 
     /// Only the leader knows the time that a lease has left, so other nodes ask it.
     func askLeaseTime(of token: UInt64, for request: ClientRequest.ID, now: Instant) {

@@ -29,6 +29,8 @@ struct PendingWrites {
         var forwardCount = 0
         /// Retries at this node that share its answer.
         var retries: [ClientRequest.ID] = []
+        /// The leases at the end of a renewal that its client has not named.
+        var companionCount = 0
 
         init(
             client: ClientRequest.ID?, operation: Operation, key: IdempotencyKey?, begun: Instant, deadline: Instant
@@ -156,11 +158,11 @@ extension Replica {
             return readJobs(of: claim, in: command.queue, for: number, now: now)
         }
         if case .noted = outcome, case .keyClock(.renew(let claims))? = writes.waiting[number]?.operation,
-            let client = removeWrite(number)?.client
+            let write = removeWrite(number), let client = write.client
         {
             // The leader may have ended one of them meanwhile.
             needsFlush = true
-            return startRead(client, .confirmRenewal(claims), .linearizable, now: now)
+            return startRead(client, .confirmRenewal(claims.dropLast(write.companionCount)), .linearizable, now: now)
         }
         guard case .lease(.grantedBefore(let token)) = outcome, let write = removeWrite(number),
             let client = write.client, let name = write.operation.grantedLease

@@ -152,6 +152,21 @@ extension StateMachine {
             && leases.leases.read(claim.name) { $0.token == claim.token && $0.owner == claim.name } == true
     }
 
+    /// The further leases that the entry of a renewal must name. Disk format 10 stores a renewal only under the names in
+    /// its entry, and forgets it with those leases, but it counts for all keys with the same token.
+    /// - Parameter limit: the most that are returned.
+    public func companions(ofRenewed claims: [LeaseClaim], limit: Int) -> [LeaseClaim] {
+        guard diskFormat < .v11 else { return [] }
+        var named = Set(claims.map(\.name))
+        var tokens: Set<UInt64> = []
+        var found: [LeaseClaim] = []
+        for claim in claims where found.count < limit && isKeyLease(claim) && tokens.insert(claim.token).inserted {
+            let others = leases.sharedTokens.names(of: claim.token).map { LeaseClaim(name: $0, token: claim.token) }
+            found += others.filter { isKeyLease($0) && named.insert($0.name).inserted }
+        }
+        return Array(found.prefix(limit))
+    }
+
     /// True while a key has a TTL.
     public var hasKeyLeases: Bool { leases.leases.first(prefix: Lease.keyPrefix) != nil }
 

@@ -17,7 +17,7 @@ struct Leases: Sendable {
     private(set) var latest = LeaseGrants(token: 0, milliseconds: 0)
 
     var keyClock = KeyClock()
-    private var sharedTokens = SharedTokens()
+    private(set) var sharedTokens = SharedTokens()
 
     var count: Int { leases.count }
 
@@ -65,7 +65,6 @@ struct Leases: Sendable {
             // The one of an earlier value has nothing to end any more.
             var lease = Lease(owner: name, value: [], milliseconds: milliseconds, token: key.revision)
             lease.add(key)
-            if latest.token == key.revision { sharedTokens.share(key.revision) }
             if let replaced = put(name, lease) { releaseKeyToken(replaced.token) }
             noteGrant(of: name, token: key.revision, milliseconds)
         case .with(let claim):
@@ -73,6 +72,11 @@ struct Leases: Sendable {
             lease.add(key)
             put(claim.name, lease)
         }
+    }
+
+    /// Must be called once an entry has added all its keys, each of them once.
+    mutating func finishAdding(at index: LogIndex) {
+        if latest.token == index { sharedTokens.add(latest.names, token: index) }
     }
 
     /// Forgets the keys of a lease that would not end with it any more: those that were deleted, or written again.
@@ -235,13 +239,18 @@ extension Leases {
 
     /// Must be called after the last item.
     mutating func finishRestoring() {
-        var tokens: [UInt64] = []
+        var claims: [LeaseClaim] = []
         leases.forEach(from: Lease.keyPrefix) { name, lease in
             guard name.starts(with: Lease.keyPrefix) else { return false }
-            tokens.append(lease.token)
+            claims.append(LeaseClaim(name: name, token: lease.token))
             return true
         }
-        sharedTokens = SharedTokens(tokens)
+        var rest = claims.sorted { $0.token < $1.token }[...]
+        while let token = rest.first?.token {
+            let group = rest.prefix { $0.token == token }
+            sharedTokens.add(group.map(\.name), token: token)
+            rest = rest[group.endIndex...]
+        }
     }
 }
 

@@ -84,12 +84,36 @@ import Tiers
         let lease = LeaseClaim(name: Lease.name(ofKey: last), token: try put([Self.key, last], seconds: 8))
         for _ in 0..<4 {
             simulation.run(forMilliseconds: 3000)
-            _ = try simulation.ask(.read(.renew([lease]), .linearizable), at: 0)
+            // The entry of release 0.12, which names only that lease.
+            _ = try simulation.ask(.write(.keyClock(.renew([lease]))), at: 0)
         }
         var random = SeededRandom(seed: 1)
         try changeLeader(in: simulation, &random, for: 6000)
         #expect(isThere(in: simulation), "\(simulation.troubles)")
         #expect(simulation.run(withinMilliseconds: 8000) { !isThere(in: simulation) })
+    }
+
+    @Test(.slow, arguments: [DiskFormat.oldestWritable, .newest])
+    func aRenewalOutlastsTheLeaseThatItNamed(format: DiskFormat) throws {
+        let simulation = Simulation(SimulationSettings(), seed: 1)
+        for node in simulation.nodes { node.maxFormat = format }
+        simulation.startAll()
+        try simulation.wait { simulation.hasConverged && simulation.hasFormat(format) }
+        let other = Array("expiring other".utf8)
+        let puts = Transaction(compare: [], then: [Self.key, other].map { .put(key: $0, value: []) }, otherwise: [])
+        _ = try simulation.ask(.write(.expiring(.after(milliseconds: 8000), .transaction(puts))), at: 0)
+        let token = try #require(simulation.leader?.replica?.stateMachine.get(other)?.revision)
+        let lease = LeaseClaim(name: Lease.name(ofKey: other), token: token)
+        for _ in 0..<4 {
+            simulation.run(forMilliseconds: 3000)
+            guard case .renewed([8000]) = try simulation.ask(.read(.renew([lease]), .linearizable), at: 1) else {
+                throw Violation("not renewed: \(simulation.troubles)")
+            }
+        }
+        _ = try simulation.ask(.write(.lease(.release(lease))), at: 0)
+        var random = SeededRandom(seed: 1)
+        try changeLeader(in: simulation, &random, for: 6000)
+        #expect(isThere(in: simulation), "\(simulation.troubles)")
     }
 
     @Test(.slow) func theLogRestsOnceNoKeyHasATTL() throws {
