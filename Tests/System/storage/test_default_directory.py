@@ -40,7 +40,7 @@ class Machine:
         self.tmp.mkdir(parents=True)
         self.home.mkdir()
         self.mounts = [(programs.raftd.parent, "/mnt"), (self.home, "/srv"), (self.tmp, "/tmp")]
-        self.commands = []
+        self.commands: list[str] = []
         """Run before each program, after the mounts."""
         self.user = ""
 
