@@ -16,6 +16,10 @@ let optimized: [SwiftSetting] =
 /// The settings of the targets without I/O, whose unsafe code must be marked.
 let pure: [SwiftSetting] = optimized + [.strictMemorySafety()]
 
+/// The settings of the targets in which simulations spend their time. The trait keeps their assertions.
+let simulated: [SwiftSetting] =
+    pure + [.unsafeFlags(["-Osize", "-assert-config", "Debug"], .when(traits: ["FastSimulation"]))]
+
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
@@ -26,6 +30,9 @@ let package = Package(
     products: [
         .executable(name: "raftd", targets: ["raftd"]),
         .executable(name: "raftctl", targets: ["raftctl"]),
+    ],
+    traits: [
+        .trait(name: "FastSimulation", description: "Optimizes the core in a debug build, for the slow tests.")
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -40,21 +47,22 @@ let package = Package(
         // Without `pkgConfig`: SwiftPM would warn about the -D flag in libutf8proc.pc.
         .systemLibrary(name: "CUTF8Proc", path: "Sources/Core/CUTF8Proc"),
         .target(
-            name: "Bytes", dependencies: ["CISAL", "CUTF8Proc", deque], path: "Sources/Core/Bytes", swiftSettings: pure),
-        .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
+            name: "Bytes", dependencies: ["CISAL", "CUTF8Proc", deque], path: "Sources/Core/Bytes",
+            swiftSettings: simulated),
+        .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: simulated),
         .target(
             name: "DataFiles", dependencies: ["Bytes", "Raft"], path: "Sources/Core/DataFiles", swiftSettings: pure),
         .target(
             name: "PeerProtocol", dependencies: ["Bytes", "Raft", "DataFiles"], path: "Sources/Core/PeerProtocol",
-            swiftSettings: pure),
+            swiftSettings: simulated),
         .target(
             name: "Formation", dependencies: ["Bytes", "Raft", "PeerProtocol"], path: "Sources/Core/Formation",
-            swiftSettings: pure),
+            swiftSettings: simulated),
         .target(name: "Etcd", dependencies: ["Bytes"], path: "Sources/Core/Etcd", swiftSettings: pure),
         .target(
             name: "StateMachine", dependencies: ["Bytes", "Raft", "DataFiles", "Etcd"],
             path: "Sources/Core/StateMachine",
-            swiftSettings: pure),
+            swiftSettings: simulated),
         .target(
             name: "ReplicaTypes", dependencies: ["Raft", "DataFiles", "Etcd", "StateMachine"],
             path: "Sources/Core/ReplicaTypes",
@@ -62,7 +70,7 @@ let package = Package(
         .target(
             name: "Diagnostics", dependencies: ["Bytes", "Raft", "DataFiles", "StateMachine"],
             path: "Sources/Core/Diagnostics",
-            swiftSettings: pure),
+            swiftSettings: simulated),
         .target(
             name: "Chunks",
             dependencies: [
@@ -74,7 +82,7 @@ let package = Package(
             swiftSettings: pure),
         .target(
             name: "Links", dependencies: ["Bytes", "Raft", "PeerProtocol", "StateMachine"], path: "Sources/Core/Links",
-            swiftSettings: pure),
+            swiftSettings: simulated),
         .target(
             name: "Members",
             dependencies: [
@@ -88,7 +96,7 @@ let package = Package(
                 "Bytes", "Raft", "DataFiles", "PeerProtocol", "Formation", "Etcd", "StateMachine", "ReplicaTypes",
                 "Diagnostics", "Chunks", "Compaction", "Links", "Members", heap,
             ], path: "Sources/Core/Replica",
-            swiftSettings: pure),
+            swiftSettings: simulated),
 
         // MARK: Protocols: the client APIs, without sockets
 
@@ -183,7 +191,7 @@ let package = Package(
 
         // MARK: The simulator and the fuzzer, which are not shipped
 
-        .target(name: "History", dependencies: ["Bytes"], path: "Tests/Simulator/History", swiftSettings: pure),
+        .target(name: "History", dependencies: ["Bytes"], path: "Tests/Simulator/History", swiftSettings: simulated),
         .target(
             name: "Simulation",
             dependencies: [
@@ -191,7 +199,7 @@ let package = Package(
                 "Diagnostics", "Chunks", "Compaction", "Links", "Members", "Replica", "HTTP", "API", "MCP", "EtcdAPI",
                 "History",
             ],
-            path: "Tests/Simulator/Simulation", swiftSettings: pure),
+            path: "Tests/Simulator/Simulation", swiftSettings: simulated),
         .executableTarget(
             name: "raftsim", dependencies: ["Console", "Simulation"], path: "Tests/Simulator/raftsim",
             swiftSettings: optimized),
@@ -311,3 +319,24 @@ let package = Package(
         .testTarget(name: "FuzzTests", dependencies: ["Fuzzing"], path: "Tests/Fuzz/Replay", swiftSettings: features),
     ]
 )
+
+/// Removes all targets except these and their dependencies, which are listed before them.
+@MainActor func keepOnly(_ names: [String]) {
+    var kept = Set(names)
+    for target in package.targets.reversed() where kept.contains(target.name) {
+        for case .byNameItem(let name, _) in target.dependencies { kept.insert(name) }
+    }
+    package.targets.removeAll { !kept.contains($0.name) }
+    package.products.removeAll { !kept.contains($0.name) }
+}
+
+// SwiftPM builds either one product or all targets. With this variable, scripts/build compiles its programs in parallel.
+if let programs = Context.environment["RAFTD_PROGRAMS"] {
+    keepOnly(programs.split(separator: " ").map(String.init))
+}
+
+// The simulator and the tests that use it take a fifth of the test build's time, and most of those tests are slow.
+if Context.environment["RAFTD_TEST_TIER"] == "quick" {
+    let omitted = ["Simulation", "raftsim", "SimulationTests", "ReplicaTests", "Fuzzing", "raftfuzz", "FuzzTests"]
+    package.targets.removeAll { omitted.contains($0.name) }
+}

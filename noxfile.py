@@ -10,8 +10,7 @@ from functools import partial
 from pathlib import Path
 
 import nox
-from testbed import swift_tests
-from testbed.builds import DEBUG, OPTIMIZED, PLAIN, Build
+from testbed import builds, swift_tests
 from testbed.environment import isolate, memory_backed_folder
 from testbed.packages import require
 
@@ -32,23 +31,24 @@ PARTS = {
 MARKERS = {"full": "(ci or not extended) and not nightly", "extended": "extended and not nightly"}
 
 TOOLS = [
-    ("simulation", "prove sim --runs 1000", "prove sim --seed 31 --runs 100", OPTIMIZED),
-    ("simulation", "prove crash-points", "prove crash-points --every 10", OPTIMIZED),
-    ("simulation", "prove sim-coverage", "prove sim-coverage --runs 20", None),
-    ("fuzzing", "check address thread", "check --short address thread", None),
-    ("fuzzing", "prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2", None),
-    ("mutants", "prove mutants", "prove mutants --rotate 4", None),
-    ("faults", "prove torture --minutes 30", None, OPTIMIZED),
-    ("soak", "prove month", "prove month --minutes 0 --seed 1", OPTIMIZED),
-    ("soak", "prove stalls", None, OPTIMIZED),
-    ("soak", "prove bounded --gib 10", None, OPTIMIZED),
-    ("benchmarks", "measure instructions --build tests", None, OPTIMIZED),
-    ("benchmarks", "measure network", None, OPTIMIZED),
-    ("benchmarks", "measure streams --parts soak --systems raftd", None, OPTIMIZED),
-    ("benchmarks", "measure purge", None, OPTIMIZED),
-    ("benchmarks", "measure search", None, OPTIMIZED),
+    ("simulation", "prove sim --runs 1000", "prove sim --seed 31 --runs 100"),
+    ("simulation", "prove crash-points", "prove crash-points --every 10"),
+    ("simulation", "prove sim-coverage", "prove sim-coverage --runs 20"),
+    ("fuzzing", "check address thread", "check --short address thread"),
+    ("fuzzing", "prove fuzz --all --seconds 600", "prove fuzz --all --seconds 2"),
+    ("mutants", "prove mutants", "prove mutants --rotate 4"),
+    ("faults", "prove torture --minutes 30", None),
+    ("soak", "prove month", "prove month --minutes 0 --seed 1"),
+    ("soak", "prove stalls", None),
+    ("soak", "prove bounded --gib 10", None),
+    ("packaging", "prove packages", None),
+    ("benchmarks", "measure instructions", None),
+    ("benchmarks", "measure network", None),
+    ("benchmarks", "measure streams --parts soak --systems raftd", None),
+    ("benchmarks", "measure purge", None),
+    ("benchmarks", "measure search", None),
 ]
-"""The nightly steps that are commands in scripts: the job, the full and the short form, and the build, if any."""
+"""The nightly steps that are commands in scripts: the job, and the full and the short form."""
 FILE_OPTIONS = {"Tests/System/healing/test_partial_failures.py": ["-v", "-n10", "--dist=worksteal"]}
 """Of pytest, for the files whose nightly tests run concurrently."""
 
@@ -61,67 +61,64 @@ def report(name: str) -> str:
     return f".build/test-logs/{name}.xml"
 
 
-def binaries(build: Build | None) -> dict[str, str]:
-    return {"RAFTD_BIN_DIR": str(build.for_nodes())} if build else {}
-
-
 def files_with(text: str) -> list[str]:
     """Naming the files saves the import of all others, and the installation of their packages."""
     return sorted(str(path) for path, source in TESTS.items() if text in source)
 
 
-def pytest(session: nox.Session, build: Build | None, *arguments: str, name: str = "") -> None:
+def pytest(session: nox.Session, variables: dict[str, str], *arguments: str, name: str = "") -> None:
     command = [sys.executable, "-Pm", "pytest", f"--junit-xml={report(name or session.name)}", *arguments]
-    session.run(*command, env=binaries(build), log=False)
+    session.run(*command, env=variables, log=False)
 
 
-def swift(build: Build, tier: str, session: nox.Session) -> None:
-    build.make(with_tests=True)
-    built_swift(build, tier, session)
+def build(tier: str, _: nox.Session) -> None:
+    builds.for_tests(tier)
+    builds.for_nodes(is_quick=False)
 
 
-def built_swift(build: Build, tier: str, session: nox.Session) -> None:
-    if not swift_tests.run(build, tier, report(f"{tier}-swift"), session.posargs):
+def swift(tier: str, session: nox.Session) -> None:
+    if not swift_tests.run(tier, report(f"{tier}-swift"), session.posargs):
         session.error("Swift tests failed")
 
 
-def smoke(build: Build, tier: str, session: nox.Session) -> None:
-    folder = memory_backed_folder()
+def smoke(session: nox.Session) -> None:
+    variables, folder = builds.for_nodes(is_quick=True), memory_backed_folder()
     arguments = ["-q", "-n6", "-m", "smoke", f"--basetemp={folder}", *files_with("mark.smoke")]
-    pytest(session, build, *arguments, name=f"{tier}-smoke")
+    pytest(session, variables, *arguments, name="quick-smoke")
     shutil.rmtree(folder)
 
 
 @nox.session
 def quick(session: nox.Session) -> None:
     """Both parts of the quick tier at once, since most Swift tests share the main thread."""
-    DEBUG.make(with_tests=True)
+    builds.for_tests("quick")
     with ThreadPoolExecutor() as pool:
-        swift_part = pool.submit(built_swift, DEBUG, "quick", session)
-        smoke(DEBUG, "quick", session)
+        swift_part = pool.submit(swift, "quick", session)
+        smoke(session)
         swift_part.result()
 
 
 def suite(tier: str, part: str, session: nox.Session) -> None:
     require("dev")
-    pytest(session, OPTIMIZED, "-q", "-m", MARKERS[tier], *PARTS[part])
+    pytest(session, builds.for_nodes(is_quick=False), "-q", "-m", MARKERS[tier], *PARTS[part])
 
 
 def marked_file(marker: str, file: str, session: nox.Session) -> None:
     name = f"{session.name.partition('(')[0]}.{file.replace('/', '.')}"
-    pytest(session, None, *FILE_OPTIONS.get(file, ["-vs"]), "-m", marker, file, name=name)
+    pytest(session, {}, *FILE_OPTIONS.get(file, ["-vs"]), "-m", marker, file, name=name)
 
 
-def tool(command: str, build: Build | None, session: nox.Session) -> None:
-    session.run(*f"scripts/{command}".split(), env=binaries(build))
+def tool(command: str, session: nox.Session) -> None:
+    """A tool builds the programs that it needs, with scripts/build."""
+    session.run(*f"scripts/{command}".split())
 
 
 def add_jobs(tier: str) -> None:
     """Each command and each file of a job is a session, so that a failure does not end the others."""
     steps = defaultdict(list)
-    for job, full, short, build in TOOLS:
+    for job, full, short in TOOLS:
         if command := full if tier == "nightly" else short:
-            steps[job].append(nox.param(partial(tool, command, build), id=f"scripts/{command}"))
+            steps[job].append(nox.param(partial(tool, command), id=f"scripts/{command}"))
     for job in sorted(set(re.findall(r'nightly\(job="([\w-]+)"', "".join(TESTS.values())))):
         marker = f'nightly(job="{job}"' + ("" if tier == "nightly" else ", short=True")
         for file in files_with(marker):
@@ -131,14 +128,13 @@ def add_jobs(tier: str) -> None:
         nox.session(name=f"{tier}-{job}", tags=[tier], default=False)(run)
 
 
-for tier, unoptimized in [("quick", DEBUG), ("plain", PLAIN)]:
-    add(tier, "swift", partial(swift, unoptimized, tier))
-    add(tier, "smoke", partial(smoke, unoptimized, tier))
+add("quick", "swift", partial(swift, "quick"))
+add("quick", "smoke", smoke)
 for tier in MARKERS:
-    add(tier, "build", lambda _: OPTIMIZED.make(with_tests=True))
-    add(tier, "swift", partial(swift, OPTIMIZED, tier))
+    add(tier, "build", partial(build, tier))
+    add(tier, "swift", partial(swift, tier))
     for part in PARTS:
         add(tier, part, partial(suite, tier, part))
-add("extended", "mutants", partial(tool, "prove mutants --rotate 2", None))
+add("extended", "mutants", partial(tool, "prove mutants --rotate 2"))
 add_jobs("nightly")
 add_jobs("short")

@@ -1,11 +1,10 @@
-"""Usage: scripts/measure instructions [--requests N] [--build NAME] [--record] [--stages]
+"""Usage: scripts/measure instructions [--requests N] [--record] [--stages]
 
 The instructions and heap allocations that a request takes outside the kernel, counted by callgrind on three nodes: on
 the leader, and the mean of the followers. Requests come from one REST client, over gRPC with 1,000 in flight, and from
 streamed replies with two readers each, alone and 48 at once. They are counted in batches, and the lowest count is
 taken: the others have more of the node's own work in them, which depends on how busy the machine is. Exit status 1 if
-a count is missing from docs/benchmarks/instructions.json, or more than a tenth above it. That file has the figures of
-two builds: `release`, and `tests`, which has checks that cost instructions.
+a count is missing from docs/benchmarks/instructions.json, or more than a tenth above it.
 --record never raises a figure: to accept a higher one, delete it from the file first. Needs valgrind and a C compiler.
 """
 
@@ -76,9 +75,6 @@ def main() -> int:
         metavar="N",
         help=f"of each kind from the single client, in steps of {BATCH} (default: 1000)",
     )
-    parser.add_argument(
-        "--build", choices=["release", "tests"], default="release", help="of the programs (default: release)"
-    )
     parser.add_argument("--record", action="store_true", help="record the counts that are missing or lower")
     parser.add_argument("--stages", action="store_true", help="also print each request by stage; needs swift")
     options = parser.parse_args()
@@ -89,15 +85,15 @@ def main() -> int:
         print_stages(counted)
     shutil.rmtree(folder)
     records = json.loads(RECORD.read_text()) if RECORD.exists() else {}
-    recorded = records.get(options.build, {})
+    recorded = records.get("release", {})
     print(record.comparison(counted, recorded))
     if options.record:
         recorded = record.lowest(counted, recorded)
-        replace(RECORD, json.dumps(records | {options.build: recorded}, indent=1) + "\n")
+        replace(RECORD, json.dumps(records | {"release": recorded}, indent=1) + "\n")
     grown = record.grown(counted, recorded)
     print(f"more than a tenth above the record: {'; '.join(grown) or 'none'}")
     if missing := record.missing(counted, recorded):
-        print(f"{len(missing)} counts are not in the record: add them with --build {options.build} --record")
+        print(f"{len(missing)} counts are not in the record: add them with --record")
     return 1 if grown or missing else 0
 
 

@@ -50,8 +50,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         require_debian(*sorted(packages))
     if all(_has_marker(item, "own_build") for item in session.items):
         return
-    is_long = any(_has_marker(item, "extended", "nightly") for item in session.items)
-    os.environ["RAFTD_BIN_DIR"] = str((builds.OPTIMIZED if is_long else builds.DEBUG).for_nodes())
+    os.environ.update(builds.for_nodes(is_quick=all(_has_marker(item, "smoke") for item in session.items)))
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from .builds import PLAIN, Build
+from . import builds
 from .programs import REPOSITORY
 
 HANG_SECONDS = 3600
@@ -17,15 +17,16 @@ STARTED, PASSED, SKIPPED, FAILED = "◇", "✔", "➜", "✘"
 PROBLEM = re.compile(r"Fatal error|^(error|warning: No matching|timeout)|^\*\*\* ")
 
 
-def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
-    """True if tests ran and none failed. `filters` are options, and select from all tiers."""
+def run(tier: str, report: str, filters: Sequence[str]) -> bool:
+    """Builds first. True if tests ran and none failed. `filters` are options, and select from all tiers."""
     seconds = EXTENDED_HANG_SECONDS if tier == "extended" else HANG_SECONDS
-    command = ["timeout", "--foreground", "--verbose", str(seconds), "swift", "test", *build.options, *filters]
-    command += ["--skip-build", "--xunit-output", report]
-    variables = os.environ | {"NO_COLOR": "1", "RAFTD_TEST_TIER": "extended" if filters else tier}
-    if build is not PLAIN:
-        # Without a limit all tests start at once, and their results appear only at the end.
-        variables["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"] = str(4 * (os.cpu_count() or 1))
+    tier = "extended" if filters else tier
+    builds.for_tests(tier)
+    command = ["timeout", "--foreground", "--verbose", str(seconds), "swift", "test", *builds.test_options()]
+    command += [*filters, "--skip-build", "--xunit-output", report]
+    variables = os.environ | {"NO_COLOR": "1", "RAFTD_TEST_TIER": tier}
+    # Without a limit all tests start at once, and their results appear only at the end.
+    variables["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"] = str(4 * (os.cpu_count() or 1))
     log = Path(report).with_suffix(".log")
     with subprocess.Popen(
         command, cwd=REPOSITORY, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace"

@@ -12,22 +12,17 @@ from tools.mutants.repository import INPUTS, REPOSITORY, git
 
 BUILD_SECONDS = 3600
 MANIFEST_TAIL = """
-var kept: Set<String> = [TARGETS]
-for target in package.targets.reversed() where kept.contains(target.name) {
-    for case .byNameItem(let name, _) in target.dependencies { kept.insert(name) }
-}
-package.targets.removeAll { !kept.contains($0.name) }
-package.products = []
-let simulated = [
+keepOnly([TARGETS])
+let fast = [
     "Bytes", "Raft", "StateMachine", "Chunks", "Compaction", "Links", "Members", "Replica", "History", "Simulation",
     "PeerProtocol", "Formation",
 ]
-for target in package.targets where simulated.contains(target.name) {
+for target in package.targets where fast.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
 }
 """
-"""Keeps TARGETS and their dependencies, which the manifest lists before them. Optimizes where simulations spend their
-time: a release build would recompile all dependents of a mutated target."""
+"""Keeps TARGETS and their dependencies. Optimizes where simulations spend their time: a release build would
+recompile all dependents of a mutated target."""
 
 
 class Workshop:
