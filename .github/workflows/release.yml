@@ -46,6 +46,7 @@ jobs:
           version=$(sed -n 's/.*current = "\(.*\)"/\1/p' Sources/Core/StateMachine/Members/Version.swift)
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::the tag must be v$version" && exit 1; }
       - run: scripts/package --image --output dist
+      - run: scripts/prove packages dist
       - name: Keep only one copy of the Python client's wheel
         if: matrix.architecture != 'amd64'
         run: rm dist/raftd-*-py3-none-any.whl
