@@ -335,8 +335,11 @@ if let programs = Context.environment["RAFTD_PROGRAMS"] {
     keepOnly(programs.split(separator: " ").map(String.init))
 }
 
-// The simulator and the tests that use it take a fifth of the test build's time, and most of those tests are slow.
+// The simulator and the tests that use it take a quarter of the test build's time, and most of those tests are slow.
 if Context.environment["RAFTD_TEST_TIER"] == "quick" {
-    let omitted = ["Simulation", "raftsim", "SimulationTests", "ReplicaTests", "Fuzzing", "raftfuzz", "FuzzTests"]
+    let omitted = [
+        "History", "Simulation", "raftsim", "Fuzzing", "raftfuzz", "HistoryTests", "SimulationTests", "ReplicaTests",
+        "FuzzTests",
+    ]
     package.targets.removeAll { omitted.contains($0.name) }
 }
