@@ -25,6 +25,7 @@ def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("folder", nargs="?", type=Path, metavar="FOLDER", help="the --output of scripts/package")
     packages = parser.parse_args().folder
+    require_debian("unzip")
     folder = fresh_folder("packages")
     if packages is None:
         packages = folder / "packages"
@@ -54,7 +55,6 @@ def unpack(package: Path, target: Path) -> None:
         ".gz": ["tar", "--extract", "--strip-components=1", "--file", package, "--directory", target],
         ".whl": ["unzip", "-q", package, "-d", target],
     }
-    require_debian("unzip")
     subprocess.run(commands[package.suffix], check=True)
 
 
