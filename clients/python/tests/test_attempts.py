@@ -155,6 +155,14 @@ def test_a_final_answer_is_not_asked_for_again(trial: Trial, status: int, kind: 
     assert len(trial.sent) == 1
 
 
+@pytest.mark.parametrize(("code", "does_delete_work"), [("quota_exceeded", True), ("no_space", False), ("new", False)])
+def test_a_delete_is_advised_only_where_it_works(trial: Trial, code: str, does_delete_work: bool) -> None:
+    with pytest.raises(RaftdError) as caught:
+        trial.run(PUT, [refusal(507, code)])
+    assert ("Delete data" in str(caught.value)) == does_delete_work
+    assert ("disks" in str(caught.value)) != does_delete_work
+
+
 def test_a_limit_is_no_conflict(trial: Trial) -> None:
     """Reading again would not help."""
     with pytest.raises(InvalidRequest, match="Correct the request"):

@@ -7,8 +7,10 @@ const KINDS = {
   401: [errors.Unauthorized, "Pass a valid token to the client; `raftctl token list` lists the tokens."],
   403: [errors.Forbidden, "Create a token with this permission: see `raftctl token create`."],
   404: [errors.NotFound, "Check the name."],
-  507: [errors.RaftdError, "Delete data, or increase the cluster's capacity."],
+  507: [errors.RaftdError, "Enlarge the nodes' disks, or remove files from them that are not raftd's."],
 };
+/** @type {[typeof errors.RaftdError, string]} Only here does a delete work. A full disk rejects it like any write. */
+const QUOTA_EXCEEDED = [errors.RaftdError, "Delete data, or increase the cluster's capacity."];
 
 /**
  * @param {string} subject @param {{ status: number, failure: any }} answer
@@ -43,7 +45,7 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
     if (code === "revision_mismatch" && revision !== undefined) conflict.revision = revision ?? 0;
     return conflict;
   }
-  const [Kind, advice] = KINDS[status] ??
+  const [Kind, advice] = (code === "quota_exceeded" ? QUOTA_EXCEEDED : KINDS[status]) ??
     [errors.InvalidRequest, "Correct the request: a retry would be rejected too."];
   const doubt = outcomeUnknown ? " The write may have been applied." : "";
   return new Kind(`${what} ${advice}${doubt}`, { code, limit, resource, outcomeUnknown });

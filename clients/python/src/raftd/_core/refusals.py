@@ -23,8 +23,10 @@ KINDS: dict[int, tuple[type[RaftdError], str]] = {
     401: (Unauthorized, "Pass a valid token to the client; `raftctl token list` lists the tokens."),
     403: (Forbidden, "Create a token with this permission: see `raftctl token create`."),
     404: (NotFound, "Check the name."),
-    507: (RaftdError, "Delete data, or increase the cluster's capacity."),
+    507: (RaftdError, "Enlarge the nodes' disks, or remove files from them that are not raftd's."),
 }
+QUOTA_EXCEEDED = (RaftdError, "Delete data, or increase the cluster's capacity.")
+"""Only here does a delete work. On a full disk it is rejected like any other write."""
 CODES: dict[str, tuple[type[RaftdError], str]] = {
     "log_closed": (LogClosed, "Nothing was changed."),
     "log_has_writer": (LogHasWriter, "Nothing was changed."),
@@ -55,7 +57,7 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
         return Conflict(f"{what}. Nothing was changed: read the current state before you retry.")
     if answer.status == 410 and answer.error["code"]:
         return Compacted(what, revision=answer.error.get("revision", 0))
-    kind, advice = KINDS.get(answer.status, OTHERS)
+    kind, advice = QUOTA_EXCEEDED if answer.error["code"] == "quota_exceeded" else KINDS.get(answer.status, OTHERS)
     if is_unknown:
         advice += " The write may have been applied."
     error = kind(f"{what}. {advice}", outcome_unknown=is_unknown)
