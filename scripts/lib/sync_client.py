@@ -18,6 +18,7 @@ FILES = [
     "_client/api",
     "_client/session",
     "_core/executor",
+    "_core/identity",
     "_core/streams",
     "_core/transport",
     "_heaps/api",

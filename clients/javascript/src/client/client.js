@@ -42,7 +42,7 @@ export class Client {
     const last = nodes.at(-1);
     const hasOptions = typeof last === "object" && last !== null && !(last instanceof URL) && !ArrayBuffer.isView(last);
     if (last instanceof Promise) throw new TypeError("an address or the options are a Promise: is an `await` missing?");
-    if (hasOptions) rejectUnread("new Client", last, { names: ["token", "authority", "timeout"] });
+    if (hasOptions) rejectUnread("new Client", last, { names: ["token", "authority", "timeout", "learnMembers"] });
     this.#transport = hasOptions ? new Transport(nodes.slice(0, -1), last) : new Transport(nodes, {});
   }
 

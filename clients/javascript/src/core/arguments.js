@@ -113,7 +113,7 @@ export const NEW_ENTRIES_OR_MESSAGES = list(
   (each) => isNewEntry(each) || isBareMessage(each),
 );
 /** @type {Type} */
-const BOOLEAN = ["a boolean", (value) => typeof value === "boolean"];
+export const BOOLEAN = ["a boolean", (value) => typeof value === "boolean"];
 /** @type {Type} */
 const SIGNAL = ["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value];
 /** @type {Type} */

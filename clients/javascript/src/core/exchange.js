@@ -64,6 +64,7 @@ export class Exchange {
   #credentials;
   #slot;
   #signal;
+  #discovery;
   #watchdog = new Watchdog();
   #start = performance.now();
   /** @type {Record<string, string> | undefined} */
@@ -72,12 +73,14 @@ export class Exchange {
   /**
    * @param {import("./nodes.js").ClusterNode} node @param {Credentials} credentials
    * @param {import("../http/pool.js").Slot} slot @param {AbortSignal} [signal]
+   * @param {import("./discovery.js").Discovery} [discovery]
    */
-  constructor(node, credentials, slot, signal) {
+  constructor(node, credentials, slot, signal, discovery) {
     this.#node = node;
     this.#credentials = credentials;
     this.#slot = slot;
     this.#signal = signal;
+    this.#discovery = discovery;
   }
 
   /** The time that did not count because the event loop was blocked. */
@@ -114,20 +117,32 @@ export class Exchange {
     const headers = validHeaders({ ...request.headers, ...this.#authorization });
     await request.upload?.finishReference(this.#observer);
     try {
+      if (this.#node.needsClusterCheck) await this.#checkCluster(request);
       const undecided = this.#node.needsVerification && await this.#verify(seconds);
       if (undecided) return undecided;
       if (request.needsReadiness) {
         const readiness = await this.#get(`${this.#node.url}/readyz`, this.#watchdog);
+        this.#discovery?.responded(this.#node, readiness, this.#authorization);
         if (readiness.status !== 200) return await this.#authenticate(request, readiness, seconds);
       }
       this.#watchdog.signal.throwIfAborted();
       this.wasSent = true;
       const answer = await this.#send(request, headers);
+      this.#discovery?.responded(this.#node, answer, this.#authorization);
       this.wasRejected = isRejection(answer);
       return await this.#authenticate(request, answer, seconds);
     } catch (error) {
       throw request.upload?.failure ?? (error instanceof Misdirected ? error : new NoAnswer(error));
     }
+  }
+
+  /**
+   * Keeps the request, and so the token, from an address that another cluster has taken over.
+   * @param {Request} request
+   */
+  async #checkCluster({ isBlocking }) {
+    const liveness = { subject: "ask for the cluster ID", path: "/livez", expects: [], isBlocking };
+    this.#node.checkCluster(await this.#send(liveness, {}));
   }
 
   /**
@@ -196,6 +211,7 @@ export class Exchange {
         slot.resume();
         const step = await watchdog.limit(reader.read(), seconds, this.#signal).catch(() => undefined);
         slot.pause();
+        if (step?.value) this.#discovery?.streamed(this.#node, this.#authorization ?? {});
         return step?.value;
       },
       close: (hasFailed) => {

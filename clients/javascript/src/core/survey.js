@@ -1,7 +1,7 @@
 // Measures the round trip to each node, so that a client can prefer a near one. No call waits for it.
 
-import { forwardAbort } from "../base/time.js";
-import { nodeFetch, usesNodeHttp } from "../http/node-http.js";
+import { backgroundGet } from "../http/background.js";
+import { nextOf } from "./nodes.js";
 
 /** @typedef {import("./nodes.js").ClusterNode} ClusterNode */
 
@@ -25,7 +25,6 @@ export class Surveyor {
   constructor(nodes, authority) {
     this.#nodes = nodes;
     this.#authority = authority;
-    if (nodes.every(({ url }) => url === nodes[0].url)) this.#dueAt = Infinity;
   }
 
   /** @returns {Promise<void> | undefined} The survey that it has started, which never rejects. */
@@ -33,12 +32,15 @@ export class Surveyor {
     this.#dueAt ??= now + FIRST_DELAY_MILLISECONDS;
     if (now < this.#dueAt) return undefined;
     this.#dueAt = now + INTERVAL_MILLISECONDS;
-    return this.#survey(now);
+    // A learned address gets no request while a given one serves.
+    const usesLearned = nextOf(this.#nodes)?.isLearned;
+    const targets = this.#nodes.filter(({ isLearned }) => usesLearned || !isLearned);
+    return targets.every(({ url }) => url === targets[0].url) ? undefined : this.#survey(targets, now);
   }
 
-  /** @param {number} startedAt */
-  async #survey(startedAt) {
-    const urls = new Set(this.#nodes.filter(({ problem }) => !problem).map(({ url }) => url));
+  /** @param {ClusterNode[]} targets @param {number} startedAt */
+  async #survey(targets, startedAt) {
+    const urls = new Set(targets.filter(({ problem }) => !problem).map(({ url }) => url));
     const measure = async (/** @type {string} */ url) => /** @type {const} */ ([url, await this.#roundTrip(url)]);
     rank(this.#nodes, new Map(await Promise.all(Array.from(urls, measure))), startedAt);
   }
@@ -59,23 +61,8 @@ export class Surveyor {
 
   /** @param {string} node */
   async #isReady(node) {
-    const url = `${node}/readyz`;
-    const ca = this.#authority;
-    const probe = new AbortController();
-    // Unlike `setTimeout`, this keeps no process alive.
-    const stopTimeout = forwardAbort(/** @type {any} */ (AbortSignal).timeout(PROBE_MILLISECONDS), probe);
-    const options = { method: "GET", headers: {}, signal: probe.signal };
-    try {
-      const response = usesNodeHttp(url, ca)
-        ? await nodeFetch(url, { ...options, ca, isBackground: true })
-        : await fetch(url, { ...options, cache: "no-store", redirect: "manual" });
-      await response.arrayBuffer();
-      return response.status === 200;
-    } catch {
-      return false;
-    } finally {
-      stopTimeout();
-    }
+    const options = { ca: this.#authority, milliseconds: PROBE_MILLISECONDS };
+    return await backgroundGet(`${node}/readyz`, options).then(({ response }) => response.status === 200, () => false);
   }
 }
 
@@ -89,7 +76,12 @@ export function rank(nodes, roundTrips, measuredFrom) {
   const roundTrip = (/** @type {ClusterNode} */ node) => roundTrips.get(node.url) ?? Infinity;
   const near = Math.min(...roundTrips.values()) + NEAR_MILLISECONDS;
   const distance = (/** @type {ClusterNode} */ node) => Math.max(roundTrip(node), near);
-  nodes.sort((one, other) => distance(one) - distance(other) || one.readyAt - other.readyAt);
+  nodes.sort((one, other) =>
+    Number(one.isLearned) - Number(other.isLearned) || distance(one) - distance(other) || one.readyAt - other.readyAt
+  );
   // A node that has recovered would otherwise be avoided until all others fail.
-  for (const node of nodes) if (roundTrip(node) < Infinity && node.readyAt <= measuredFrom) node.readyAt = 0;
+  for (const node of nodes.filter((node) => roundTrip(node) < Infinity && node.readyAt <= measuredFrom)) {
+    node.readyAt = 0;
+    node.hasDeparted = false;
+  }
 }

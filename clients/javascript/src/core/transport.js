@@ -6,10 +6,11 @@ import { Deadline, sleep, Ticker } from "../base/time.js";
 import { warn } from "../base/warnings.js";
 import { Pool, Slot } from "../http/pool.js";
 import { Misdirected } from "./addresses.js";
-import { check, SECONDS, typeName } from "./arguments.js";
+import { BOOLEAN, check, SECONDS, typeName } from "./arguments.js";
+import { Discovery } from "./discovery.js";
 import { Exchange, isRetried } from "./exchange.js";
 import { uniqueId } from "./ids.js";
-import { nodesOf } from "./nodes.js";
+import { deferLearned, nextOf, nodesOf, sharesOf } from "./nodes.js";
 import { refusal } from "./refusals.js";
 import { authorityOf } from "./settings.js";
 import { Surveyor } from "./survey.js";
@@ -23,6 +24,8 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {Text} [authority] The CA certificate to trust, as PEM text. Not for browsers.
  * @property {number} [timeout] Seconds per call, excluding `wait`, heap transfers and pauses of the event loop: 10 by
  *   default, at most 50.
+ * @property {boolean} [learnMembers] True by default: the client learns the other members from a node that it reaches
+ *   directly, and uses them when none of its addresses serves. If false, it contacts only its addresses.
  */
 /** @typedef {{ signal?: AbortSignal }} CallOptions */
 /** @typedef {{ _guard(write: (headers: Record<string, string>) => Promise<Answer>): Promise<Answer> }} Claim */
@@ -68,10 +71,14 @@ export class Transport {
   #nodes;
   #credentials;
   #surveyor;
+  #discovery;
+  /** @type {ClusterNode | undefined} */
+  #lastServing;
   pool = new Pool();
 
   /** @param {unknown[]} addresses @param {ClientOptions} options */
-  constructor(addresses, { token, authority, timeout = 10 }) {
+  constructor(addresses, { token, authority, timeout = 10, learnMembers = true }) {
+    check("the option learnMembers", learnMembers, BOOLEAN);
     check("the option timeout", timeout, SECONDS);
     if (!(timeout > 0 && timeout <= LONGEST_TIMEOUT)) {
       throw new RangeError(`timeout must be more than 0 and at most ${LONGEST_TIMEOUT} seconds, not ${timeout}`);
@@ -82,6 +89,7 @@ export class Transport {
     this.#nodes = nodesOf(addresses, token !== undefined);
     this.#credentials = { token, authority: authority === undefined ? undefined : authorityOf(authority) };
     this.#surveyor = new Surveyor(this.#nodes, this.#credentials.authority);
+    this.#discovery = learnMembers ? new Discovery(this.#nodes, this.#credentials) : undefined;
     this.timeout = Number(timeout);
     this.hasTokenFunction = typeof token === "function";
   }
@@ -181,7 +189,7 @@ export class Transport {
   async #attempts(request, timeout, limit, slot, signal) {
     const { subject, wait = 0, timeLimit = Infinity, isWrite = false } = request;
     const deadline = new Deadline(timeout + wait);
-    const attemptSeconds = Math.min(this.timeout, timeLimit) / this.#nodes.length + wait;
+    const attemptSeconds = Math.min(this.timeout, timeLimit) / sharesOf(this.#nodes) + wait;
     /** @type {Map<ClusterNode, string>} */
     const misdirected = new Map();
     let [outcomeUnknown, brokenTransfers, said, silence] = [false, 0, "", ""];
@@ -191,8 +199,7 @@ export class Transport {
     let blockedSeconds = 0;
     const secondsLeft = () => Math.max(deadline.left, Math.min(deadline.leftWith(blockedSeconds), longestSeconds()));
     while (secondsLeft() > 0 && !signal?.aborted) {
-      const candidates = this.#nodes.filter((node) => !misdirected.has(node));
-      const node = candidates.reduce((best, other) => other.readyAt < best.readyAt ? other : best);
+      const node = this.#next(misdirected);
       // What nodes have said to other calls need not hold for this one, so its first attempt is made at once.
       const pause = said || silence ? (node.readyAt - performance.now()) / 1000 : 0;
       if (pause > secondsLeft()) break;
@@ -202,7 +209,7 @@ export class Transport {
         blockedSeconds += ticker.stop();
         continue;
       }
-      const exchange = new Exchange(node, this.#credentials, slot, signal);
+      const exchange = new Exchange(node, this.#credentials, slot, signal, this.#discovery);
       const seconds = Math.min(secondsLeft(), attemptSeconds);
       const result = await exchange.run(request, seconds, longestSeconds()).catch((error) => {
         throw withOutcome(subject, error, outcomeUnknown);
@@ -215,12 +222,13 @@ export class Transport {
         outcomeUnknown ||= mayHaveWritten;
         misdirected.set(node, result.message);
         this.#avoid(node, result);
-        if (candidates.length > 1) continue;
+        if (nextOf(this.#nodes, misdirected)) continue;
         const problems = [...misdirected.values()].join(" ");
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
       if (answer && (!isRetried(answer) || request.accepts?.(answer))) {
         node.succeeded();
+        this.#lastServing = node;
         if (answer.status < 300 || request.accepts?.(answer)) return answer;
         outcomeUnknown ||= mayHaveWritten;
         return { outcomeUnknown, reason: "", refusal: refusal(subject, answer, outcomeUnknown) };
@@ -233,6 +241,15 @@ export class Transport {
       outcomeUnknown ||= mayHaveWritten;
     }
     return { outcomeUnknown, reason: said || silence };
+  }
+
+  /** @param {Map<ClusterNode, string>} misdirected */
+  #next(misdirected) {
+    if (this.#lastServing?.readyAt && !this.#lastServing.isLearned) {
+      this.#lastServing = undefined;
+      deferLearned(this.#nodes);
+    }
+    return nextOf(this.#nodes, misdirected) ?? this.#nodes[0];
   }
 
   /**

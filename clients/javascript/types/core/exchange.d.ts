@@ -7,8 +7,9 @@ export class Exchange {
     /**
      * @param {import("./nodes.js").ClusterNode} node @param {Credentials} credentials
      * @param {import("../http/pool.js").Slot} slot @param {AbortSignal} [signal]
+     * @param {import("./discovery.js").Discovery} [discovery]
      */
-    constructor(node: import("./nodes.js").ClusterNode, credentials: Credentials, slot: import("../http/pool.js").Slot, signal?: AbortSignal | undefined);
+    constructor(node: import("./nodes.js").ClusterNode, credentials: Credentials, slot: import("../http/pool.js").Slot, signal?: AbortSignal | undefined, discovery?: import("./discovery.js").Discovery | undefined);
     /** Whether the request may have reached the node. */
     wasSent: boolean;
     /** Whether raftd has rejected it. */

@@ -2,7 +2,7 @@
 export const MOST_BROKEN_TRANSFERS: 5;
 export class Transport {
     /** @param {unknown[]} addresses @param {ClientOptions} options */
-    constructor(addresses: unknown[], { token, authority, timeout }: ClientOptions);
+    constructor(addresses: unknown[], { token, authority, timeout, learnMembers }: ClientOptions);
     pool: Pool;
     timeout: number;
     hasTokenFunction: boolean;
@@ -48,6 +48,11 @@ export type ClientOptions = {
      * default, at most 50.
      */
     timeout?: number | undefined;
+    /**
+     * True by default: the client learns the other members from a node that it reaches
+     * directly, and uses them when none of its addresses serves. If false, it contacts only its addresses.
+     */
+    learnMembers?: boolean | undefined;
 };
 export type CallOptions = {
     signal?: AbortSignal;

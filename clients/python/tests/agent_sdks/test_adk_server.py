@@ -58,6 +58,7 @@ def test_the_server_stores_a_run_as_the_manual_configures_it(node, tmp_path, mon
         ("raftd://secret@127.0.0.1:1", "token_file=PATH"),
         ("raftd://127.0.0.1:1/database", "must have the form"),
         ("raftd://127.0.0.1:1?token=secret", "unknown option"),
+        ("raftd://127.0.0.1:1?learn_members=no", "true or false"),
         ("raftd://127.0.0.1:1?ttl=30d", "number of seconds"),
         ("raftd://127.0.0.1:1?tls=yes", "true or false"),
     ],

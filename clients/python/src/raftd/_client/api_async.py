@@ -41,7 +41,10 @@ class AsyncClient:
     conditional on a Lease, or on its `claim` string.
 
     Concurrent calls queue for a bounded number of connections. That time counts against `timeout` only while the
-    cluster is unavailable."""
+    cluster is unavailable.
+
+    The client learns the other members from a node that it reaches directly, and uses them when none of `nodes`
+    serves. With `learn_members=False` it contacts only `nodes`."""
 
     def __init__(
         self,
@@ -49,9 +52,10 @@ class AsyncClient:
         token: Token | None = None,
         authority: str | Path | None = None,
         timeout: float = 10.0,
+        learn_members: bool = True,
     ):
-        check(token=token, authority=authority, timeout=timeout)
-        self._transport = AsyncTransport(Cluster(nodes, token, authority, timeout))
+        check(token=token, authority=authority, timeout=timeout, learn_members=learn_members)
+        self._transport = AsyncTransport(Cluster(nodes, token, authority, timeout, learn_members=learn_members))
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({', '.join(map(repr, self._transport.cluster.urls))})"
@@ -64,7 +68,7 @@ class AsyncClient:
 
     async def close(self) -> None:
         """Closes the connections. Leaving a `with` block also does."""
-        self._transport.cluster.surveyor.stop()
+        self._transport.cluster.stop()
         await self._transport.close()
 
     # Keys

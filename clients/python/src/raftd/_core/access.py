@@ -105,6 +105,13 @@ class Access:
             raise ValueError(f"the token would be sent unencrypted to {url}: use https, or omit the token")
         return url.rstrip("/")
 
+    def allows(self, url: str) -> bool:
+        try:
+            self.checked(url)
+        except ValueError:
+            return False
+        return True
+
 
 def _defect_of(token: str) -> str | None:
     if not token:

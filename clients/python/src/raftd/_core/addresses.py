@@ -11,6 +11,7 @@ from .._http.messages import Answer, Request
 CHECK = Request("verify the address", "GET", "/v1/txn")
 """For an address that needs a check. The client port rejects it with 405, unlike `/mcp`, `/ui` or a key's path."""
 READINESS = Request("ask for readiness", "GET", "/readyz")
+LIVENESS = Request("ask for the cluster ID", "GET", "/livez")
 MEMBERS = Request("look up the client port", "GET", "/v1/cluster")
 
 _ADVICE = "Use the address of a node's client port (--http-port), such as http://127.0.0.1:8001"

@@ -52,6 +52,7 @@ _RULES = {
     **dict.fromkeys(["queue_name", "job_prefix"], _TEXT),
     **dict.fromkeys(["concurrency", "attempts"], _INTEGER),
     **dict.fromkeys(["delay", "backoff", "grace"], _SECONDS),
+    "learn_members": _Rule("a bool", (bool,)),
     "handler": _Rule("a function", (Callable,)),
     **dict.fromkeys(["ttl", "session_ttl"], _SECONDS.or_none),
     "set": _MAPPING.or_none,

@@ -1,14 +1,15 @@
 """What both clients know of a cluster."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from os import getpid
 from pathlib import Path
 from random import Random
 from typing import TypeVar
 
 from .._base.clock import now
-from .._http.messages import Call
+from .._http.messages import Answer, Call
 from .access import Access, Token
+from .discovery import Discovery
 from .failover import LONGEST_TIMEOUT, attempts
 from .nodes import Node, Nodes
 from .steps import Steps
@@ -28,6 +29,7 @@ class Cluster:
         authority: str | Path | None,
         timeout: float,
         clock: Callable[[], float] = now,
+        learn_members: bool = True,
     ):
         if not urls:
             raise ValueError("pass at least one node address, such as https://10.0.0.1:8001")
@@ -38,6 +40,7 @@ class Cluster:
         self.timeout = timeout
         self.clock = clock
         self.surveyor = Surveyor(self.access.certificates)
+        self.discovery = Discovery(self.urls, self.access, learn_members)
         self._own = (getpid(), Nodes(self.urls, Random()))
 
     @property
@@ -52,6 +55,8 @@ class Cluster:
         process, nodes = self._own
         if process != getpid():
             nodes = Nodes(self.urls, Random())
+            if members := self.discovery.members:
+                nodes.adopt(members)
             self._own = (getpid(), nodes)
         return nodes
 
@@ -64,6 +69,20 @@ class Cluster:
 
     def survey_if_due(self) -> None:
         self.surveyor.start_if_due(self._nodes)
+
+    def responded(self, node: Node, answer: Answer, access_headers: Mapping[str, str]) -> None:
+        """Learns the members in the background, if the response shows that they have changed."""
+        if tag := self.discovery.unknown_tag(answer):
+            self.discovery.start(self._nodes, node, tag, access_headers)
+
+    def streamed(self, node: Node, access_headers: Mapping[str, str]) -> None:
+        """A stream from this node has received something."""
+        self.discovery.poll_if_due(self._nodes, node, access_headers)
+
+    def stop(self) -> None:
+        """Ends the work in the background."""
+        self.surveyor.stop()
+        self.discovery.stop()
 
     def failed(self, node: Node) -> None:
         """A stream from this node has ended: others are asked first."""

@@ -78,14 +78,14 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
             yield Wait(pause)
             pauses.add(clock() - ready_at)
             continue
-        step = Send(node, request, min(time_left, timeout / len(nodes) + call.wait), pauses)
+        step = Send(node, request, min(time_left, timeout / nodes.shares + call.wait), pauses)
         result = yield from _exchange(step, call, deadline, clock)
         if isinstance(result, _Misdirected):
             nodes.failed(node, clock())
             node.needs_check = True
             is_unknown |= request.is_write and result.may_have_arrived
             reason = wrong[node.url] = f"{node.url} {result.problem}."
-            if len(wrong) == nodes.address_count:
+            if all(each.url in wrong for each in nodes):
                 problems = [*wrong.values(), *([MAY_BE_APPLIED] if is_unknown else [])]
                 raise WrongAddress(f"{request.subject}: {' '.join(problems)}", outcome_unknown=is_unknown)
             _report(node, reason)

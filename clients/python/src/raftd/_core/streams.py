@@ -2,7 +2,8 @@
 
 """The connection of a watch or a follower, which is outside the limits on calls."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from .._http.connections import Connection
 from .._http.deadlines import Deadline
@@ -12,6 +13,7 @@ from .._http.network import NetworkError
 from .._http.pool import Pool
 from .._http.wire import endpoint_of
 from .failover import Failure, Result
+from .identity import verify_cluster
 from .nodes import Node
 from .steps import Send
 from .transport import Transport
@@ -25,6 +27,7 @@ class _Open:
     node: Node
     pool: Pool[Connection]
     connection: Connection
+    access_headers: Mapping[str, str] = field(repr=False)
 
 
 class Stream:
@@ -43,9 +46,11 @@ class Stream:
         pool = self._transport.pools.get()
         deadline = Deadline(min(step.timeout, SILENCE_SECONDS), step.pauses)
         endpoint = endpoint_of(step.node.url)
-        head = endpoint.head(step.request, self._transport.cluster.access.headers)
+        access_headers = self._transport.cluster.access.headers
+        head = endpoint.head(step.request, access_headers)
         connection = pool.take(endpoint.origin)
         try:
+            verify_cluster(connection, step.node, deadline)
             connection.send(head, step.request, deadline)
             response = connection.response
             if response.status != 200:
@@ -53,7 +58,8 @@ class Stream:
             answer = Answer(response.status, response.headers)
             if answer.has_version:
                 check_streamable(response.codings)
-                self._open = _Open(step.node, pool, connection)
+                self._open = _Open(step.node, pool, connection, access_headers)
+                self._transport.cluster.responded(step.node, answer, access_headers)
             return answer
         except NetworkError as error:
             pool.discard(endpoint.origin)
@@ -70,7 +76,9 @@ class Stream:
             received = current.connection.read_part(SILENCE_SECONDS)
         except NetworkError:
             received = b""
-        if not received:
+        if received:
+            self._transport.cluster.streamed(current.node, current.access_headers)
+        else:
             self.close()
             self._transport.cluster.failed(current.node)
         return received

@@ -1,6 +1,7 @@
 """The connection of a watch or a follower, which is outside the limits on calls."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from .._http.connections_async import Connection
 from .._http.deadlines import LoopDeadline
@@ -10,6 +11,7 @@ from .._http.network import NetworkError
 from .._http.pool import Pool
 from .._http.wire import endpoint_of
 from .failover import Failure, Result
+from .identity_async import verify_cluster
 from .nodes import Node
 from .steps import Send
 from .transport_async import AsyncTransport
@@ -23,6 +25,7 @@ class _Open:
     node: Node
     pool: Pool[Connection]
     connection: Connection
+    access_headers: Mapping[str, str] = field(repr=False)
 
 
 class Stream:
@@ -41,9 +44,11 @@ class Stream:
         pool = self._transport.pools.get()
         deadline = LoopDeadline(min(step.timeout, SILENCE_SECONDS), step.pauses)
         endpoint = endpoint_of(step.node.url)
-        head = endpoint.head(step.request, self._transport.cluster.access.headers)
+        access_headers = self._transport.cluster.access.headers
+        head = endpoint.head(step.request, access_headers)
         connection = pool.take(endpoint.origin)
         try:
+            await verify_cluster(connection, step.node, deadline)
             await connection.send(head, step.request, deadline)
             response = connection.response
             if response.status != 200:
@@ -51,7 +56,8 @@ class Stream:
             answer = Answer(response.status, response.headers)
             if answer.has_version:
                 check_streamable(response.codings)
-                self._open = _Open(step.node, pool, connection)
+                self._open = _Open(step.node, pool, connection, access_headers)
+                self._transport.cluster.responded(step.node, answer, access_headers)
             return answer
         except NetworkError as error:
             pool.discard(endpoint.origin)
@@ -68,7 +74,9 @@ class Stream:
             received = await current.connection.read_part(SILENCE_SECONDS)
         except NetworkError:
             received = b""
-        if not received:
+        if received:
+            self._transport.cluster.streamed(current.node, current.access_headers)
+        else:
             self.close()
             self._transport.cluster.failed(current.node)
         return received

@@ -39,18 +39,21 @@ class Surveyor:
             nodes.survey_at = now() + FIRST_DELAY_SECONDS
         elif now() >= nodes.survey_at:
             nodes.survey_at = now() + INTERVAL_SECONDS
+            targets = nodes.to_survey()
+            if len({node.url for node in targets}) == 1:
+                return
             # RuntimeError: the program is exiting, or may start no thread.
             with suppress(RuntimeError):
                 # A daemon. A green thread survives a fork, and would then fail in the bookkeeping of `threading`.
-                _thread.start_new_thread(self._survey, (nodes, getpid()))
+                _thread.start_new_thread(self._survey, (nodes, targets, getpid()))
 
     def stop(self) -> None:
         """The thread ends after the probe in flight."""
         self._is_stopped = True
 
-    def _survey(self, nodes: Nodes, process: int) -> None:
+    def _survey(self, nodes: Nodes, targets: list[Node], process: int) -> None:
         started_at = now()
-        nodes.rank({node.url: self._round_trip(node, process) for node in nodes if not node.is_wrong}, started_at)
+        nodes.rank({node.url: self._round_trip(node, process) for node in targets if not node.is_wrong}, started_at)
 
     def _round_trip(self, node: Node, process: int) -> float:
         """In seconds. Infinite unless the node is ready."""

@@ -17,6 +17,7 @@ from .claims import Claim, claim_of
 from .cluster import Cluster
 from .executor import Executor
 from .failover import Failure, Result
+from .identity import verify_cluster
 from .steps import Queued, Send, Step, Wait
 
 T = TypeVar("T")
@@ -86,11 +87,16 @@ class Transport(Executor):
         self.cluster.survey_if_due()
         deadline = Deadline(step.timeout, step.pauses)
         endpoint = endpoint_of(step.node.url)
-        head = endpoint.head(step.request, self.cluster.access.headers)
+        access_headers = self.cluster.access.headers
+        head = endpoint.head(step.request, access_headers)
         connection = pool.take(endpoint.origin)
         try:
+            if step.node.cluster_id:
+                verify_cluster(connection, step.node, deadline)
             connection.send(head, step.request, deadline)
-            return connection.read_all(deadline, step.request.is_transfer)
+            answer = connection.read_all(deadline, step.request.is_transfer)
+            self.cluster.responded(step.node, answer, access_headers)
+            return answer
         except NetworkError as error:
             pool.discard(endpoint.origin)
             return Failure(str(error), error.was_sent, deadline.moving_seconds)

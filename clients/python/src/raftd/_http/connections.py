@@ -24,6 +24,8 @@ class Connection:
     def __init__(self, certificates: ssl.SSLContext, origin: Origin):
         self.origin = origin
         self.response = ResponseParser()
+        self.verified_as: str | None = None
+        """The identity that the server has shown on this connection, if it was asked."""
         self._certificates = certificates
         self._socket: Socket | TlsSocket | None = None
         self._is_closed = False

@@ -9,12 +9,13 @@ from ._memory import RaftdMemoryService
 from ._service import RaftdSessionService
 
 FORM = "raftd://HOST:PORT[,HOST:PORT...][?OPTION=VALUE&...]"
-OPTIONS = ("authority", "prefix", "timeout", "tls", "token_file", "ttl")
+OPTIONS = ("authority", "learn_members", "prefix", "timeout", "tls", "token_file", "ttl")
 
 
 def service_from_uri(uri: str, **_: object) -> RaftdSessionService:
     """The factory for ADK's service registry. The URI is `raftd://HOST:PORT,HOST:PORT`, with the options `prefix`,
-    `ttl`, `timeout`, `token_file`, `authority` and `tls`. TLS is the default with a token or a CA certificate."""
+    `ttl`, `timeout`, `token_file`, `authority`, `tls` and `learn_members`. TLS is the default with a token or a CA
+    certificate."""
     client, prefix, ttl = _parse(uri, "session")
     return RaftdSessionService(client, prefix=prefix, ttl=ttl)
 
@@ -43,17 +44,22 @@ def _parse(uri: str, kind: str) -> tuple[AsyncClient, str, float | None]:
         raise ValueError(f"the URI of the {kind} service has an unknown option: use only {', '.join(OPTIONS)}")
     if kind == "memory" and "ttl" in options:
         raise ValueError("memories do not expire: remove ttl from the URI of the memory service")
-    tls = options.get("tls", "true" if options.keys() & {"authority", "token_file"} else "false")
-    if tls not in ("true", "false"):
-        raise ValueError(f"tls in the URI of the {kind} service must be true or false")
+    tls = _flag(kind, "tls", options.get("tls", "true" if options.keys() & {"authority", "token_file"} else "false"))
     client = AsyncClient(
-        *(f"{'https' if tls == 'true' else 'http'}://{node}" for node in nodes),
+        *(f"{'https' if tls else 'http'}://{node}" for node in nodes),
         token=Path(options["token_file"]) if "token_file" in options else None,
         authority=options.get("authority"),
         timeout=_seconds(kind, "timeout", options.get("timeout", "10")),
+        learn_members=_flag(kind, "learn_members", options.get("learn_members", "true")),
     )
     ttl = _seconds(kind, "ttl", options["ttl"]) if "ttl" in options else None
     return client, options.get("prefix", "adk/"), ttl
+
+
+def _flag(kind: str, name: str, text: str) -> bool:
+    if text not in ("true", "false"):
+        raise ValueError(f"{name} in the URI of the {kind} service must be true or false")
+    return text == "true"
 
 
 def _seconds(kind: str, name: str, text: str) -> float:
