@@ -16,7 +16,8 @@ let optimized: [SwiftSetting] =
 /// The settings of the targets without I/O, whose unsafe code must be marked.
 let pure: [SwiftSetting] = optimized + [.strictMemorySafety()]
 
-/// The settings of the targets in which simulations spend their time. The trait keeps their assertions.
+/// The settings of the targets in which simulations spend their time. The trait keeps their assertions. `StateMachine`
+/// is not among them, since optimizing it would add a quarter to the test build.
 let simulated: [SwiftSetting] =
     pure + [.unsafeFlags(["-Osize", "-assert-config", "Debug"], .when(traits: ["FastSimulation"]))]
 
@@ -62,7 +63,7 @@ let package = Package(
         .target(
             name: "StateMachine", dependencies: ["Bytes", "Raft", "DataFiles", "Etcd"],
             path: "Sources/Core/StateMachine",
-            swiftSettings: simulated),
+            swiftSettings: pure),
         .target(
             name: "ReplicaTypes", dependencies: ["Raft", "DataFiles", "Etcd", "StateMachine"],
             path: "Sources/Core/ReplicaTypes",
