@@ -1,4 +1,4 @@
-public import Bytes
+import Bytes
 import Raft
 import StateMachine
 
@@ -10,9 +10,8 @@ public struct ClusterHealth {
     private static let patience = 0.5
     /// The number of entries from which a member is behind.
     private static let tolerableLag: UInt64 = 10_000
-    private static let maximumEvents = 100
 
-    private struct Member {
+    struct Member {
         let name: String
         let address: String
         let isVoter: Bool
@@ -23,16 +22,16 @@ public struct ClusterHealth {
         let isSilent: Bool
     }
 
-    private let node: NodeState
-    private let members: [Member]
+    let node: NodeState
+    let members: [Member]
     /// The reports of the members that have answered.
-    private let reports: [MemberReport]
+    let reports: [MemberReport]
     /// The members at whose addresses nodes of another cluster answer.
     private let strangers: [Trouble]
     private let brokenLinks: [BrokenLink]
     /// False for a node that has no part in a cluster, and so cannot judge it.
-    private let isMember: Bool
-    private let leaderID: String?
+    let isMember: Bool
+    let leaderID: String?
     private let commitIndex: UInt64
 
     /// - Parameters:
@@ -125,19 +124,20 @@ public struct ClusterHealth {
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
     }
 
-    private var membersTroubles: [Trouble] {
+    var membersTroubles: [Trouble] {
         let silent = members.filter(\.isSilent)
         let silentVoters: [String] = silent.filter(\.isVoter).map(\.name)
         guard isMember else {
             let cure = node.status.isRemoved ? "Query another node" : "Check its log to see what it is waiting for"
-            return [Trouble(.critical, "\(node.status.reason).", cure: cure)]
+            return [Trouble(.notMember, of: [node.status.nodeID], .critical, "\(node.status.reason).", cure: cure)]
         }
         guard let leaderID else {
             let empty: [String] = silent.filter { $0.isVoter && hasEmptyDisk($0) }.map(\.name)
             let unreachable: [String] = silentVoters.filter { !empty.contains($0) }
             let explanation: [Trouble] = empty.isEmpty ? [] : [.emptyDisks(withoutMajority: empty)]
             guard empty.isEmpty || !unreachable.isEmpty else { return explanation }
-            return [.noLeader(heardBy: node.status.nodeID, silent: unreachable)] + explanation
+            let problem = Trouble.noLeader(heardBy: node.status.nodeID, silent: unreachable)
+            return explainedByTLS(problem, unreachable: unreachable) + explanation
         }
         // A node that hears the leader, but cannot reach it, is no judge of the others.
         if leaderReport == nil, node.status.leaderID == leaderID,
@@ -147,9 +147,11 @@ public struct ClusterHealth {
         }
         guard !silent.isEmpty else { return [] }
         guard members.count(where: { $0.isVoter && !$0.isSilent }) >= node.status.configuration.quorum else {
-            return [.noMajority(for: leaderID, silent: silentVoters)]
+            return explainedByTLS(.noMajority(for: leaderID, silent: silentVoters), unreachable: silentVoters)
         }
-        if silent.count == 1, isCutOff(silent[0]) { return [.cutOff(silent[0].name, leader: leaderID)] }
+        if silent.count == 1, isCutOff(silent[0]), tlsFailure(of: silent[0].name) == nil {
+            return [.cutOff(silent[0].name, leader: leaderID)]
+        }
         let diagnoses: [Trouble] = silent.compactMap { diagnosis(of: $0.name)?.adding(outlook) }
         let others: [String] = silent.map(\.name).filter {
             diagnosis(of: $0) == nil && !strangers.contains(Trouble.suspended($0).degraded)
@@ -161,7 +163,25 @@ public struct ClusterHealth {
 
     /// The leader knows best, but a node that waits for a place may have asked any member.
     private func diagnosis(of name: String) -> Trouble? {
-        leaderReport?.diagnosis(of: name) ?? reports.lazy.compactMap { $0.diagnosis(of: name) }.first
+        tlsFailure(of: name) ?? leaderReport?.diagnosis(of: name)
+            ?? reports.lazy.compactMap { $0.diagnosis(of: name) }.first
+    }
+
+    /// Only the leader's connections count if it has reported: another witness may have the wrong certificates itself.
+    private func tlsFailure(of name: String) -> Trouble? {
+        let witnesses: [MemberReport] = leaderReport.map { [$0] } ?? reports
+        return witnesses.lazy.compactMap { witness in
+            (witness.link(to: name)?["tls_failure"]?.string).map {
+                .tlsFails(name, at: witness.document["node_id"]?.string ?? "?", reason: $0)
+            }
+        }.first
+    }
+
+    /// A missing majority, followed by the failures of TLS that cause it. If they explain all, the remedy is theirs.
+    private func explainedByTLS(_ problem: Trouble, unreachable: [String]) -> [Trouble] {
+        let causes: [Trouble] = unreachable.compactMap(tlsFailure)
+        guard !causes.isEmpty, causes.count == unreachable.count else { return [problem] + causes }
+        return [Trouble(problem.kind, problem.severity, problem.message, cure: Trouble.tlsCure)] + causes
     }
 
     private func hasEmptyDisk(_ member: Member) -> Bool {
@@ -177,7 +197,7 @@ public struct ClusterHealth {
     }
 
     /// The links that limit transfers, each once. That is no problem in itself, so it does not change the status.
-    private var saturatedLinks: [(String, String)] {
+    var saturatedLinks: [(String, String)] {
         func isSaturated(_ from: Member, _ to: Member) -> Bool {
             from.report?.link(to: to.name)?["saturated"] == .bool(true)
         }
@@ -202,12 +222,12 @@ public struct ClusterHealth {
 
     // MARK: Fault tolerance
 
-    private var leaderReport: MemberReport? {
+    var leaderReport: MemberReport? {
         reports.first { $0.role == "leader" && $0.document["node_id"]?.string == leaderID }
     }
 
     /// The leader's assessment, limited by what this survey found: the two are from different moments.
-    private var redundancy: Redundancy {
+    var redundancy: Redundancy {
         var redundancy: Redundancy = leaderReport?.redundancy ?? Redundancy()
         if leaderReport?.redundancy == nil {
             // The leader is older than 0.6, or its report is late.
@@ -232,95 +252,8 @@ public struct ClusterHealth {
     }
 
     /// Nil for a member that still reads its log.
-    private func lag(of report: MemberReport) -> UInt64? {
+    func lag(of report: MemberReport) -> UInt64? {
         report.document["last_applied"]?.uint64.map { commitIndex - min($0, commitIndex) }
-    }
-
-    // MARK: The verdict
-
-    /// One or two sentences, such as `DEGRADED for 4 min: node3 is unreachable. Writes continue; …`
-    var verdict: String {
-        let links: String = saturatedLinks.map { " The link between \($0) and \($1) is saturated." }.joined()
-        guard let worst = troubles.first else { return "Healthy. \(tolerated)\(links)" }
-        let duration = isMember && worst == membersTroubles.first ? silenceDuration.map { " for \($0)" } ?? "" : ""
-        return "\(worst.severity.rawValue.uppercased())\(duration): \(worst.message)\(links)"
-    }
-
-    private var tolerated: String {
-        guard members.count(where: \.isVoter) > 1 else { return "Single voter: no fault tolerance." }
-        let count: Int = redundancy.faultTolerance
-        guard count > 0 else { return "Cannot tolerate the loss of a voter." }
-        return "Tolerates the loss of \(count) node\(count == 1 ? "" : "s")."
-    }
-
-    /// The time for which nobody has led, or else for which the members that are silent have been so.
-    private var silenceDuration: String? {
-        let leaderless = reports.compactMap { $0.document["leaderless_for"]?.double }.min()
-        let silence = leaderID == nil ? leaderless : members.filter(\.isSilent).compactMap(\.silence).max()
-        return silence.map(Printable.duration(seconds:))
-    }
-
-    // MARK: The document
-
-    private var formatHold: String? {
-        let holders = reports.filter { $0.number("held_format") > 0 }
-        return holders.map { $0.number("held_format") }.min().map { format in
-            DiskFormat.holdNotice(format, on: holders.compactMap { $0.document["node_id"]?.string }.sorted())
-        }
-    }
-
-    public var document: JSONValue {
-        let troubles = troubles
-        var document = JSONObject()
-        document["status"] = .string(troubles.first?.severity.rawValue ?? "healthy")
-        document["verdict"] = .string(verdict)
-        document["cure"] = troubles.first.map { .string($0.cure) } ?? .null
-        document["troubles"] = .array(troubles.map(\.document))
-        document["asked"] = .string(node.status.nodeID)
-        document["cluster_id"] = node.status.clusterID == .none ? .null : .string(node.status.clusterID.description)
-        document["leader_id"] = leaderID.map { .string($0) } ?? .null
-        document["term"] = JSONValue(reports.map { $0.number("term") }.max() ?? 0)
-        document["fault_tolerance"] = JSONValue(UInt64(redundancy.faultTolerance))
-        document["saturated_links"] = .array(saturatedLinks.map { [.string($0), .string($1)] })
-        document["members"] = .array(members.map(row))
-        let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
-        document["backups"] =
-            informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
-        document["format_hold"] = formatHold.map { .string($0) } ?? .null
-        let purges = node.status.purges
-        let pending = purges.pendingMembers(
-            of: node.status.configuration, through: max(purges.requested, purges.latest.erasedThrough))
-        document["purge_pending"] = .array(pending.map { .string($0.name) })
-        document["events"] = .array(events)
-        return .object(document)
-    }
-
-    private func row(_ member: Member) -> JSONValue {
-        let presumed = member.name == leaderID ? "leader" : member.isVoter ? "follower" : "learner"
-        var row = JSONObject()
-        row["node_id"] = .string(member.name)
-        row["address"] = .string(member.address)
-        row["role"] = .string(member.report?.role ?? (member.isSilent ? "silent" : presumed))
-        row["votes"] = .bool(member.isVoter)
-        row["promoting"] = .bool(
-            node.status.configuration.members.contains { $0.name == member.name && $0.isToBePromoted })
-        row["silent_for"] = member.isSilent ? member.silence.map { .number($0) } ?? .null : .null
-        row["lag"] = member.report.flatMap(lag).map { JSONValue($0) } ?? .null
-        let link: JSONObject? = member.isSilent ? nil : leaderReport?.link(to: member.name)
-        row["round_trip"] = link?["round_trip"] ?? .null
-        row["backlog"] = (member.name == leaderID ? leaderReport?.document["backlog"] : link?["backlog"]) ?? .null
-        for field in MemberReport.shown { row[field] = member.report?.document[field] ?? .null }
-        return .object(row)
-    }
-
-    /// Of all members that have answered, the newest first.
-    private var events: [JSONValue] {
-        let events = reports.flatMap(\.events)
-        let sorted = events.sorted { ($0.object?["time"]?.string ?? "") > ($1.object?["time"]?.string ?? "") }
-        // A member that was away records a shared event late, so the earliest is kept.
-        var seen: Set<String> = []
-        let distinct = sorted.reversed().filter { $0.object?["id"]?.string.map { seen.insert($0).inserted } ?? true }
-        return Array(distinct.reversed().prefix(ClusterHealth.maximumEvents))
     }
 }
 

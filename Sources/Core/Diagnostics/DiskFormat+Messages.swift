@@ -12,6 +12,7 @@ extension DiskFormat {
 
 extension Trouble {
     public static func upgradeWaits(reason: String) -> Trouble {
-        Trouble(.critical, "writes are rejected: \(reason).", cure: "Upgrade that member, or remove it")
+        Trouble(
+            .upgradeWaiting, .critical, "writes are rejected: \(reason).", cure: "Upgrade that member, or remove it")
     }
 }

@@ -47,7 +47,7 @@ public struct MemberReport {
         document["fault_tolerance"] = JSONValue(UInt64(status.faultTolerance))
         document["leaderless_for"] = .number(Double(status.leaderlessMilliseconds) / 1000)
         document["heard"] = .object(MemberReport.silences(status.peers))
-        document["links"] = .object(MemberReport.links(status.peers))
+        document["links"] = .object(MemberReport.links(status.peers, figures.tlsFailures))
         if status.role == .leader {
             document["backlog"] = JSONValue(UInt64(status.backlogBytes))
             document["silent"] = .array(status.peers.filter { $0.isSilent == true }.map { .string($0.name) })
@@ -61,6 +61,7 @@ public struct MemberReport {
         if status.isFailing, !status.isReady { document["failure"] = .string(status.reason) }
         if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
+        document["problem_ages"] = figures.problemAges.document
         document["events"] = .array(figures.events.map { $0.document(of: status.nodeID) })
         self.document = document
     }
@@ -69,7 +70,8 @@ public struct MemberReport {
     /// - Parameter progress: how far it is, in words.
     public static func document(starting nodeID: String, progress: String) -> JSONValue {
         let trouble = Trouble(
-            .degraded, "\(nodeID) is starting: \(progress).", cure: "Wait: it rejoins the cluster automatically")
+            .starting, of: [nodeID], .degraded, "\(nodeID) is starting: \(progress).",
+            cure: "Wait: it rejoins the cluster automatically")
         return [
             "node_id": .string(nodeID), "role": "starting", "version": .string(Version.current),
             "troubles": [trouble.document],
@@ -137,7 +139,7 @@ public struct MemberReport {
         document["leaderless_for"]?.double ?? 0 >= Double(PeerStatus.leaderlessMilliseconds) / 1000
     }
 
-    private static func links(_ peers: [PeerStatus]) -> JSONObject {
+    private static func links(_ peers: [PeerStatus], _ tlsFailures: [String: String]) -> JSONObject {
         var links: JSONObject = JSONObject()
         for peer in peers {
             links[peer.name] = [
@@ -145,6 +147,7 @@ public struct MemberReport {
                 "backlog": peer.backlogBytes.map { JSONValue($0) } ?? .null, "saturated": .bool(peer.isSaturated),
                 "leaderless": .bool(peer.isLeaderless), "steady": .bool(peer.isSteady),
                 "failure": peer.linkFailure.map { .string($0) } ?? .null, "inbound": .bool(peer.reachesThisNode),
+                "tls_failure": tlsFailures[peer.address].map { .string($0) } ?? .null,
             ]
         }
         return links
@@ -162,11 +165,17 @@ extension Trouble {
         guard let object = value.object, let severity = object["status"]?.string.flatMap(Severity.init),
             let message = object["message"]?.string, let cure = object["cure"]?.string
         else { return nil }
-        self.init(severity, message, cure: cure)
+        self.init(
+            object["kind"]?.string.flatMap(Kind.init) ?? .other,
+            of: object["members"]?.array?.compactMap(\.string) ?? [],
+            severity, message, cure: cure)
     }
 
     var document: JSONValue {
-        ["status": .string(severity.rawValue), "message": .string(message), "cure": .string(cure)]
+        [
+            "status": .string(severity.rawValue), "kind": .string(kind.rawValue),
+            "members": .array(members.map { .string($0) }), "message": .string(message), "cure": .string(cure),
+        ]
     }
 }
 

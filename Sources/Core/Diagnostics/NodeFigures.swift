@@ -17,6 +17,10 @@ public struct NodeFigures: Sendable {
     public var freeInodes: UInt64?
     /// The troubles that this node can tell alone.
     public var troubles: [Trouble] = []
+    /// The problems of the cluster that this node has found in its last surveys.
+    public var problemAges = ProblemAges()
+    /// By the address of a member: the reason why new connections to it fail in TLS.
+    public var tlsFailures: [String: String] = [:]
     /// The newest last.
     public var events: [NodeEvent] = []
     public var setup: NodeSetup?

@@ -4,7 +4,11 @@ import Raft
 /// could tolerate a failure. ``Outages`` combines those of all members. Times are Unix times in milliseconds.
 public struct Observations: Sendable {
     /// Raw values appear in `/raft/timeline`.
-    public enum Subject: String, Sendable { case member, leader, tolerance }
+    public enum Subject: String, Sendable {
+        case member, leader, tolerance
+        /// Down while the leader's health status is critical.
+        case service
+    }
 
     /// A time in which a subject was up, or down.
     public struct Span: Sendable, Equatable {

@@ -18,6 +18,8 @@ public struct Outages {
 
     public var withoutLeader: [Range<UInt64>] { downtimes(in: spans.filter { $0.subject == .leader }) }
 
+    public var withoutService: [Range<UInt64>] { downtimes(in: spans.filter { $0.subject == .service }) }
+
     /// The leader notices the loss of a voter only after a timeout, so a period begins with the absence that explains it.
     public var withoutTolerance: [Range<UInt64>] {
         let absences = members.flatMap { downtimes(in: $0.spans) }

@@ -62,13 +62,13 @@ extension ClusterHealth {
 extension Trouble {
     public static func purgeOverdue(_ nodeID: String, reason: String) -> Trouble {
         Trouble(
-            .degraded, "\(nodeID) has not erased deleted data in time: \(reason).",
+            .purgeOverdue, of: [nodeID], .degraded, "\(nodeID) has not erased deleted data in time: \(reason).",
             cure: "Fix the reported cause, or raise --purge-after")
     }
 
     public static func packsNotErased(reason: String) -> Trouble {
         Trouble(
-            .degraded, "deleted entries remain in the archive: \(reason).",
+            .purgeOverdue, .degraded, "deleted entries remain in the archive: \(reason).",
             cure: "Fix the reported cause; the purge then completes automatically")
     }
 }

@@ -3,7 +3,7 @@ import Bytes
 extension Trouble {
     public static func archivingStopped(reason: String, isFull: Bool = false) -> Trouble {
         Trouble(
-            isFull ? .critical : .degraded,
+            .archivingStopped, isFull ? .critical : .degraded,
             "conversations cannot be archived, so memory \(isFull ? "is full" : "will fill"): \(reason).",
             cure:
                 "Add disk space and raise --max-contents-size, delete conversations, or run raftctl transfer to a member that has space; archiving resumes automatically"
@@ -13,7 +13,8 @@ extension Trouble {
     /// - Parameter percent: of `--max-contents-size`, or of the space that the disk has left for contents if that is less.
     public static func archiveFills(_ name: String, percent: Int) -> Trouble {
         Trouble(
-            .degraded, "archived conversations and heaps use \(percent) % of their disk space on \(name).",
+            .archiveLimit, of: [name], .degraded,
+            "archived conversations and heaps use \(percent) % of their disk space on \(name).",
             cure: "Delete some, or add disk space and raise --max-contents-size")
     }
 
@@ -23,7 +24,7 @@ extension Trouble {
         let list = (names + (sessions.count > 10 ? ["…"] : [])).joined(separator: ", ")
         let remedy = "copy the files of a backup into contents/ of any member, or delete the conversations"
         return Trouble(
-            .critical,
+            .archiveLost, .critical,
             "archived entries of \(sessions.count) conversation\(sessions.count == 1 ? "" : "s") (\(list)) are on no reachable member.",
             cure: silent.isEmpty
                 ? "To fix this, \(remedy)"

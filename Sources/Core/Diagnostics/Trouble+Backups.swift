@@ -8,7 +8,8 @@ extension Trouble {
 
     static var conflictingHistories: Trouble {
         Trouble(
-            .degraded, "two copies of this cluster have written conflicting histories to its backup repository.",
+            .backupConflict, .degraded,
+            "two copies of this cluster have written conflicting histories to its backup repository.",
             cure: "Stop the backups of the wrong copy, such as a staging machine, and run raftctl verify")
     }
 
@@ -18,7 +19,8 @@ extension Trouble {
     public static func backupOverdue(since: UInt64, interval: UInt64) -> Trouble {
         let (time, period) = (UTCTime.text(milliseconds: since), Printable.duration(seconds: Double(interval) / 1000))
         return Trouble(
-            .degraded, "no scheduled backup has succeeded since \(time), and one is due every \(period).",
+            .backupOverdue, .degraded,
+            "no scheduled backup has succeeded since \(time), and one is due every \(period).",
             cure:
                 "Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose: raftctl backup --unschedule"
         )
@@ -27,7 +29,7 @@ extension Trouble {
     /// - Parameter since: Unix time in milliseconds.
     public static func backupLagging(since: UInt64) -> Trouble {
         Trouble(
-            .degraded,
+            .backupLagging, .degraded,
             "continuous backup is lagging: writes after \(UTCTime.text(milliseconds: since)) are not shipped.",
             cure: shipperRemedy)
     }
@@ -35,7 +37,7 @@ extension Trouble {
     /// - Parameter since: Unix time in milliseconds.
     public static func logWithoutBackup(since: UInt64) -> Trouble {
         Trouble(
-            .degraded,
+            .backupLagging, .degraded,
             "the log shipped since \(UTCTime.text(milliseconds: since)) cannot be restored until a backup succeeds.",
             cure: shipperRemedy)
     }

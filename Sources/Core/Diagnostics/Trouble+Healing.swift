@@ -5,7 +5,7 @@ extension Trouble {
     /// A member has an empty disk, and `--replace-after` is not set.
     public static func emptyDisk(_ name: String) -> Trouble {
         Trouble(
-            .degraded, "\(name) has an empty disk.",
+            .emptyDisk, of: [name], .degraded, "\(name) has an empty disk.",
             cure: """
                 If its volume is not mounted, stop it and mount the volume. Otherwise run raftctl replace \(name), or \
                 set --replace-after on every member
@@ -14,21 +14,21 @@ extension Trouble {
 
     public static func emptyDisk(_ name: String, replacedInMilliseconds wait: UInt64) -> Trouble {
         Trouble(
-            .degraded, "\(name) has an empty disk; will be replaced \(countdown(wait)).",
+            .emptyDisk, of: [name], .degraded, "\(name) has an empty disk; will be replaced \(countdown(wait)).",
             cure: "Wait. If its volume is not mounted, stop it now and mount the volume")
     }
 
     /// - Parameter obstacle: a clause.
     public static func emptyDisk(_ name: String, obstacle: String) -> Trouble {
         Trouble(
-            .degraded, "\(name) has an empty disk, and cannot be replaced yet: \(obstacle).",
+            .emptyDisk, of: [name], .degraded, "\(name) has an empty disk, and cannot be replaced yet: \(obstacle).",
             cure: "Fix the reported cause; the replacement then follows automatically")
     }
 
     /// Members have empty disks, and the others are no majority.
     static func emptyDisks(withoutMajority names: [String]) -> Trouble {
         Trouble(
-            .critical,
+            .emptyDisk, of: names, .critical,
             "\(list(names)) \(names.count == 1 ? "has an empty disk" : "have empty disks"), and nothing is replaced without a leader.",
             cure: """
                 Mount the missing volumes, or start the other members; if a majority of the disks is lost, see \
@@ -39,7 +39,8 @@ extension Trouble {
     /// The node at a member's address has a directory of this cluster that is no longer the member's.
     public static func replacedDisk(_ name: String) -> Trouble {
         Trouble(
-            .degraded, "\(name) is running on a disk that was replaced. The cluster rejects it, and leaves it intact.",
+            .replacedDisk, of: [name], .degraded,
+            "\(name) is running on a disk that was replaced. The cluster rejects it, and leaves it intact.",
             cure: "Stop it, and start it on its newer data directory or on an empty one")
     }
 
@@ -48,27 +49,30 @@ extension Trouble {
     public static func applicant(_ name: String, at address: String?) -> Trouble {
         let join = address == nil ? ", then raftctl join \(name) HOST:PORT with the new address" : ""
         return Trouble(
-            .degraded,
+            .replacementWaiting, of: [name], .degraded,
             "\(name) is unreachable, and an empty node with its ID is waiting at \(address ?? "another address").",
             cure: "If the old disk is lost, admit the new node: run raftctl replace \(name)\(join)")
     }
 
     public static func joiningElsewhere(_ name: String) -> Trouble {
         Trouble(
-            .degraded, "the node at the address of \(name) is empty, and is joining or forming another cluster.",
+            .foreignNode, of: [name], .degraded,
+            "the node at the address of \(name) is empty, and is joining or forming another cluster.",
             cure: "If it belongs to this one, correct its --join or --peers; otherwise give it another address")
     }
 
     public static func expiring(_ name: String, inMilliseconds wait: UInt64) -> Trouble {
         Trouble(
-            .degraded, "the read replica \(name) is unreachable; will be removed \(countdown(wait)).",
+            .replicaExpiring, of: [name], .degraded,
+            "the read replica \(name) is unreachable; will be removed \(countdown(wait)).",
             cure: "Restart it, or remove it now with raftctl leave \(name)")
     }
 
     /// - Parameter obstacle: a clause.
     public static func expiring(_ name: String, obstacle: String) -> Trouble {
         Trouble(
-            .degraded, "the read replica \(name) is unreachable, and cannot be removed yet: \(obstacle).",
+            .replicaExpiring, of: [name], .degraded,
+            "the read replica \(name) is unreachable, and cannot be removed yet: \(obstacle).",
             cure: "Restart it, or fix the reported cause; the removal then follows automatically")
     }
 
@@ -77,5 +81,7 @@ extension Trouble {
     }
 
     /// This problem, followed by its effect on writes.
-    func adding(_ outlook: WriteOutlook?) -> Trouble { Trouble(severity, message + Self.suffix(outlook), cure: cure) }
+    func adding(_ outlook: WriteOutlook?) -> Trouble {
+        Trouble(kind, of: members, severity, message + Self.suffix(outlook), cure: cure)
+    }
 }

@@ -8,7 +8,7 @@ extension Trouble {
     public static func waitsToJoin(_ name: String, progress: String?, command: String) -> Trouble {
         let flag = progress == nil ? "--auto-join" : "--join"
         return Trouble(
-            .critical,
+            .notMember, of: [name], .critical,
             "\(name) has \(flag) and no data, so it serves nothing until it has joined\(progress.map { ": \($0)" } ?? "").",
             cure: "If this persists, run \(command) against a member. To run it alone, restart it without \(flag)")
     }
@@ -23,21 +23,21 @@ extension Trouble {
         switch conflict.kind {
         case .member:
             return Trouble(
-                .critical, "\(head), which counts \(name) as a member.",
+                .notMember, of: [name], .critical, "\(head), which counts \(name) as a member.",
                 cure: """
                     \(choice) stop the members of that cluster or give \(name) an address of its own, and \(alone). \
                     \(reset) raftctl replace \(name) against a member
                     """)
         case .empty, .founder:
             return Trouble(
-                .critical, "\(head), and \(name) has no data.",
+                .notMember, of: [name], .critical, "\(head), and \(name) has no data.",
                 cure: """
                     To add it to that cluster, run \(command) against a member. To form a new one, start all empty \
                     nodes with the same --peers. To run it alone, \(alone)
                     """)
         case .divided:
             return Trouble(
-                .critical, "\(head), and \(name) has data of its own.",
+                .notMember, of: [name], .critical, "\(head), and \(name) has data of its own.",
                 cure: """
                     \(choice) give the other nodes empty data directories and add them with raftctl join, or \(alone). \
                     \(reset) \(command) against a member
@@ -48,7 +48,7 @@ extension Trouble {
     /// The same for a node with data, if the other cluster stores none.
     public static func apartFromUnused(_ name: String, _ conflict: PeerConflict) -> Trouble {
         Trouble(
-            .critical, "\(apartHead(name, conflict)), which has no data.",
+            .notMember, of: [name], .critical, "\(apartHead(name, conflict)), which has no data.",
             cure: """
                 Keep the directory of \(name). Stop all members of that cluster, start them with empty data \
                 directories, and add each with raftctl join against \(name). To run it alone, restart \(name) without \
@@ -72,7 +72,7 @@ extension Trouble {
 
     public static func awaitsPeer(_ name: String, at address: String, _ peer: AwaitedPeer) -> Trouble {
         Trouble(
-            .critical,
+            .notMember, of: [name], .critical,
             "\(name) serves nothing: it waits for \(address), listed in --peers or --join, which \(peer.rawValue).",
             cure: awaitedPeerCure)
     }
@@ -85,7 +85,7 @@ extension Trouble {
 
     public static func renamed(_ name: String, from former: String, command: String) -> Trouble {
         Trouble(
-            .critical,
+            .notMember, of: [name], .critical,
             "\(name) is empty, and has the address and the --data-dir of the member \(former), so it serves nothing.",
             cure: """
                 Restart it with --node-id \(former). To rename that member, run raftctl leave \(former) and then \

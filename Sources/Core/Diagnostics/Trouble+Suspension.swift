@@ -4,7 +4,7 @@ extension Trouble {
     /// A member has lost its disk and formed a second cluster, to which this node belongs.
     public static func suspended(_ name: String) -> Trouble {
         Trouble(
-            .critical,
+            .suspended, of: [name], .critical,
             """
             \(name) is in a second cluster, which a member of another cluster started after its data directory was \
             lost. It serves nothing, and keeps the writes that it has acknowledged since.
@@ -18,5 +18,5 @@ extension Trouble {
     }
 
     /// This problem as the real cluster reports it, which keeps serving.
-    var degraded: Trouble { Trouble(.degraded, message, cure: cure) }
+    var degraded: Trouble { Trouble(kind, of: members, .degraded, message, cure: cure) }
 }

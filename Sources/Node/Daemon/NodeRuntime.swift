@@ -27,6 +27,8 @@ final class NodeRuntime {
             on: driver.loop, replica: driver, options: options, connections: connections,
             operatorToken: operatorToken)
         driver.timeline?.countConnections = { [unowned server] in server.clientPort?.openConnections ?? 0 }
+        driver.timeline?.onStatus = { [unowned server] in server.announceMembers(of: $0) }
+        server.meter.onSlowRequest = { [log = driver.log] in log.logger.notice("\($0)") }
         server.onShipper = { [unowned driver] in driver.noteShipper(on: $0) }
         for port in [ports.cluster, ports.client].compactMap(\.self) {
             port.onAcceptPaused = { [unowned driver] in driver.reportAcceptPaused(because: $0) }

@@ -29,6 +29,12 @@ protocol ReplicaAccess: ReplicaClient {
     /// Finds the health of the whole cluster.
     func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion)
     var timeline: TimelineRecorder? { get }
+    var health: HealthMonitor? { get }
+    /// Asks each of the other members for a document.
+    /// - Parameter completion: gets their responses by node ID; `nil` for a member that has not responded.
+    func askMembers(for path: String, then completion: @escaping ([(nodeID: String, body: [UInt8]?)]) -> Void)
+    /// Records a change of the members that another node has received.
+    func record(_ notice: ChangeNotice)
     /// The address at which the members reach this node.
     var memberAddress: String { get }
     func addMetrics(to document: inout MetricsDocument)
@@ -46,7 +52,8 @@ extension ReplicaAccess {
 
     /// Executes an operator's request that has come over HTTP.
     func administer(_ change: AdminRequest, by caller: Caller, _ handle: ResponseHandle) {
-        let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
+        let name: String = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
+        let sender: String = AuditEvent.sender(name, from: handle.client.ip)
         let abandon = administer(change, by: sender, on: handle) { handle.respond(Administration.response(to: $0)) }
         handle.onClose(abandon)
     }

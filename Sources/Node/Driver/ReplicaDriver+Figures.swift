@@ -36,6 +36,8 @@ extension ReplicaDriver {
             figures.troubles.append(trouble)
         }
         if let trouble = certificateTrouble() { figures.troubles.append(trouble) }
+        figures.problemAges = health?.problemAges ?? ProblemAges()
+        figures.tlsFailures = links.tlsFailures
         figures.events = events
         figures.setup = setup
         figures.setup?.keepsAuthentication = requiresTokens || recorder?.hasFailed == false
@@ -87,6 +89,18 @@ extension ReplicaDriver {
         log.logger.log(level: level.logged, "\(message)")
         events.append(NodeEvent(time: WallClock.milliseconds, level: level, message: message, id: id))
         if events.count > ReplicaDriver.maximumEvents { events.removeFirst() }
+    }
+
+    func askMembers(for path: String, then completion: @escaping ([(nodeID: String, body: [UInt8]?)]) -> Void) {
+        let peers: [PeerStatus] = replica.status(now: now).peers
+        guard !peers.isEmpty else { return completion([]) }
+        var bodies: [(nodeID: String, body: [UInt8]?)] = []
+        for peer in peers {
+            links.report(at: peer.address, path: path) { body in
+                bodies.append((peer.name, body))
+                if bodies.count == peers.count { completion(bodies) }
+            }
+        }
     }
 
     func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion) {

@@ -45,6 +45,7 @@ final class ReplicaDriver: ReplicaAccess {
     /// The events of this node, the newest last.
     var events: [NodeEvent] = []
     private(set) var timeline: TimelineRecorder?
+    private(set) var health: HealthMonitor?
     var setup: NodeSetup?
     var requiresTokens: Bool = false
     var recorder: MachineRecorder?
@@ -59,7 +60,9 @@ final class ReplicaDriver: ReplicaAccess {
     var slowSyncLines = RateLimit(perMilliseconds: 10_000)
     var acceptPauses = RateLimit(perMilliseconds: 10_000)
     private var logAttempts = RateLimit(perMilliseconds: 100)
-    private var refusals = RateLimit(perMilliseconds: 1_000)
+    var refusals = RateLimit(perMilliseconds: 1_000)
+    /// The last audit line of a rejected change, whose retries are logged less often.
+    var lastRejection: (text: String, lines: RateLimit)?
     var backupMonitor: BackupMonitor = BackupMonitor()
     var turns: TurnMonitor
     private var answerSlice: TimeSlice = TimeSlice()
@@ -97,6 +100,7 @@ final class ReplicaDriver: ReplicaAccess {
             loop: loop, resolver: resolver,
             timeoutMilliseconds: replica.settings.raft.electionTimeoutMinMilliseconds)
         timeline = TimelineRecorder(of: self)
+        health = HealthMonitor(of: self)
         links.onInput = { [unowned self] in receive($0) }
         deadlineTimer = Timer(on: loop) { [unowned self] in deadlineReached() }
         backupTimer = Timer(on: loop) { [unowned self] in checkBackups() }
@@ -153,7 +157,7 @@ final class ReplicaDriver: ReplicaAccess {
             search(query, consistency, hasRevision: true, for: pending)
         case .write(let operation, let key) where operation.deletionWithAttachedLogs != nil:
             deleteWithAttachedLogs(operation, key: key, for: pending)
-        default: send(request.body, for: request.bulkDeletion.map { auditing($0, then: pending) } ?? pending)
+        default: send(request.body, for: request.audited.map { auditing($0, then: pending) } ?? pending)
         }
     }
 
@@ -162,13 +166,6 @@ final class ReplicaDriver: ReplicaAccess {
         let now: Instant = now
         let id = register(.client(pending, since: now.nanoseconds))
         replica.receive(.client(ClientRequest(id: id, body: body)), now: now)
-    }
-
-    private func auditing(_ deletion: BulkDeletion, then pending: PendingRequest) -> PendingRequest {
-        .completion { [weak self] answer in
-            if let event = deletion.event(for: answer) { self?.audit(event) }
-            pending.complete(answer)
-        }
     }
 
     func logExcerpt() -> LogExcerpt { LogExcerpt(of: replica, in: disk.image) }
@@ -224,17 +221,6 @@ final class ReplicaDriver: ReplicaAccess {
 
     func spool(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void) {
         disk.perform(job, completion: completion)
-    }
-
-    func audit(_ event: AuditEvent) {
-        switch event {
-        case .administered(let change, let name):
-            log.logger.notice("audit: \(name.isEmpty ? "somebody" : name): \(change)")
-        case .refused(let reason):
-            guard let skipped = refusals.admit(at: loop.nowNanoseconds) else { return }
-            let others = skipped == 0 ? "" : "; \(skipped) more since the last such line"
-            log.logger.warning("audit: refused: \(reason)\(others)")
-        }
     }
 
     func answer(_ response: PeerResponse, to token: UInt64) {
@@ -338,6 +324,7 @@ final class ReplicaDriver: ReplicaAccess {
         onFlushed = nil
         hasReaders = { false }
         timeline?.close()
+        health?.close()
         backupTimer?.close()
         directoryTimer?.close()
         deadlineTimer?.close()

@@ -16,6 +16,8 @@ final class TimelineRecorder {
 
     /// Returns the number of open client connections.
     var countConnections: () -> Int = { 0 }
+    /// Called with each status that is observed, at least four times a second.
+    var onStatus: ((ReplicaStatus) -> Void)?
     private unowned let driver: ReplicaDriver
     private var timeline: Timeline = Timeline()
     private var observations = Observations()
@@ -46,6 +48,7 @@ final class TimelineRecorder {
         timer?.close()
         observationTimer?.close()
         countConnections = { 0 }
+        onStatus = nil
     }
 
     // MARK: Recording
@@ -78,7 +81,9 @@ final class TimelineRecorder {
     private func observe() {
         let status = driver.replica.status(now: driver.now)
         hadLeader = status.leaderID != nil
-        if observations.record(status.sightings, at: WallClock.milliseconds) { ownBody = nil }
+        let sightings: [Observations.Sighting] = status.sightings + [driver.health?.sighting].compactMap(\.self)
+        if observations.record(sightings, at: WallClock.milliseconds) { ownBody = nil }
+        onStatus?(status)
     }
 
     func record(_ notice: StopNotice) {
@@ -160,15 +165,8 @@ final class TimelineRecorder {
         if let merged, driver.loop.nowNanoseconds < merged.expiry { return completion(merged.response) }
         waiting.append(completion)
         guard waiting.count == 1 else { return }
-        let peers = driver.replica.status(now: driver.now).peers
-        var bodies: [(nodeID: String, body: [UInt8]?)] = [(driver.replica.identity.nodeID, body())]
-        guard !peers.isEmpty else { return finish(bodies) }
-        for peer in peers {
-            driver.links.report(at: peer.address, path: "/raft/timeline") { [weak self] body in
-                bodies.append((peer.name, body))
-                if bodies.count > peers.count { self?.finish(bodies) }
-            }
-        }
+        let own: (nodeID: String, body: [UInt8]?) = (driver.replica.identity.nodeID, body())
+        driver.askMembers(for: "/raft/timeline") { [weak self] in self?.finish([own] + $0) }
     }
 
     private var clusterID: String { driver.replica.raft.clusterID.description }

@@ -27,6 +27,9 @@ final class ClusterSurvey {
     /// The last response, the status that it is based on, and when it expires.
     private var last: (health: ClusterHealth, response: HTTPResponse, status: ReplicaStatus, end: UInt64)?
 
+    /// The start of the last round, in monotonic nanoseconds.
+    private(set) var begunAt: UInt64 = 0
+
     init(on loop: EventLoop, _ links: PeerLinks) {
         self.loop = loop
         self.links = links
@@ -42,6 +45,7 @@ final class ClusterSurvey {
         }
         waiting.append(completion)
         guard waiting.count == 1 else { return }
+        begunAt = loop.nowNanoseconds
         let peers = node.status.peers
         guard !peers.isEmpty else { return finish(node, []) }
         let round = Round(of: peers.count)
@@ -58,7 +62,6 @@ final class ClusterSurvey {
         let health = ClusterHealth(node, answers: answers)
         let response = health.response
         last = (health, response, node.status, loop.nowNanoseconds + ClusterSurvey.interval)
-        for completion in waiting { completion(health, response) }
-        waiting = []
+        for completion in exchange(&waiting, with: []) { completion(health, response) }
     }
 }

@@ -54,6 +54,17 @@ final class PeerLinks {
 
     private var settings: ReplicaSettings { replica.settings }
 
+    /// By address: the reason why new connections fail in TLS. Only these lanes are tried regularly, and so are current.
+    var tlsFailures: [String: String] {
+        var failures: [String: String] = [:]
+        for lane in [Lane.report, .channel(.check), .channel(.control)] {
+            for (key, client) in clients where key.lane == lane {
+                if let failure = client.tlsFailure { failures[key.address] = failure }
+            }
+        }
+        return failures
+    }
+
     func send(_ request: PeerRequest, to address: String, _ channel: Channel, _ context: SendContext) {
         guard let client = client(for: Key(address: address, lane: .channel(channel))) else {
             onInput?(.sendFailed(context, .notSent(reason: "\(address) is not a valid address")))

@@ -6,13 +6,19 @@ import Transport
 
 // `GET /metrics`.
 extension APIServer {
+    func reportMetrics(to handle: ResponseHandle) {
+        guard metricsOfTurn == nil, let health = replica.health else { return handle.respond(metrics()) }
+        health.refresh { [self] in handle.respond(metrics()) }
+    }
+
     /// The requests of one turn share the response: it takes a millisecond or two, and a client may pipeline hundreds.
-    func metrics(on loop: EventLoop) -> HTTPResponse {
+    private func metrics() -> HTTPResponse {
         if let metricsOfTurn { return metricsOfTurn }
         var document = MetricsDocument()
         replica.addMetrics(to: &document)
         certificates?.addMetrics(to: &document)
         if let clientPort { addRequests(of: clientPort, to: &document) }
+        document.addClients(meter.traffic, now: loop.nowNanoseconds)
         etcd.addMetrics(to: &document)
         document.addQueues(of: replica.stateMachine, now: WallClock.milliseconds)
         let response: HTTPResponse = document.response

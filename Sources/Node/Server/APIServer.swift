@@ -17,10 +17,7 @@ final class APIServer {
     /// The time for which idle connections stay open when a port is taken over or closed: enough for requests on their way.
     private static let idleMilliseconds: UInt64 = 300
 
-    /// The largest body that the worker for short jobs parses.
-    private static let shortParseBytes: Int = 2 << 20
-
-    private let loop: EventLoop
+    let loop: EventLoop
     let workers: Workers
     let replica: any ReplicaAccess
     let options: Options
@@ -33,22 +30,24 @@ final class APIServer {
     /// Ends the calls that have not completed shortly before a stopping node closes their connections.
     private var graceTimer: Timer?
     let etcd: EtcdServer
-    private let transfers: HeapTransfers
-    private static let page: OperatorPage = OperatorPage(sha256: SHA256.digest)
+    let transfers: HeapTransfers
     let streams: EventStreams
     let logStreams: LogStreams
-    private let leaseWaits: LeaseWaits
-    private let jobWaits: JobWaits
+    let leaseWaits: LeaseWaits
+    let jobWaits: JobWaits
     /// Nil without TLS.
     var certificates: CertificateReload?
     /// Called with the host of a shipper that reads the log.
     var onShipper: ((String) -> Void)?
-    /// See ``metrics(on:)``.
+    /// See ``metrics()``.
     var metricsOfTurn: HTTPResponse?
+    let meter: TrafficMeter
+    /// See ``reportClients(to:)``.
+    var waitingForClients: [ResponseHandle] = []
     /// Present with `--http-port`.
-    private var mcp: StreamableHTTPTransport?
+    private(set) var mcp: StreamableHTTPTransport?
     /// Present with `--sse-port`.
-    private var sse: SSETransport?
+    private(set) var sse: SSETransport?
     private(set) var clientPort: HTTPServer?
     private(set) var clusterPort: HTTPServer?
 
@@ -62,6 +61,7 @@ final class APIServer {
         self.options = options
         self.connections = connections
         self.times = times
+        meter = TrafficMeter(on: loop)
         authenticator = Authenticator(
             replica, operatorToken: operatorToken,
             wantsCertificates: options.security.clusterAuthority != nil && !options.security.isInsecure)
@@ -108,6 +108,10 @@ final class APIServer {
         server.http2Service = GRPCChannel.service(of: etcd)
         clientPort = port
         etcd.clientAddress = clientAddress
+        etcd.onCallEnd = { [meter] call, result in
+            guard let origin = call.origin else { return }
+            meter.count(result, .etcd, named: call.methodName, since: call.timedSince, by: call.caller, from: origin)
+        }
         serve(.client, on: port, server)
     }
 
@@ -148,6 +152,7 @@ final class APIServer {
             of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
             maxAppendSize: self.options.maxAppendSize, maxHeapSize: self.options.maxHeapSize,
             clusterAddress: self.options.cluster.map { "\($0.advertiseAddress)" }, process: .random(in: 0 ... .max))
+        if port == .client { meter.observe(server, routes) }
         var options = options
         options.policy = { [unowned self] request, client in
             var policy = routes.policy(for: request)
@@ -157,8 +162,12 @@ final class APIServer {
                 authenticator.refusal(of: request, from: client, for: routes.access(policy.route)) ?? policy.bodyRefusal
             return policy
         }
-        options.refusal = { [unowned self] error, request in
-            if [.unauthorized, .forbidden].contains(error.status) { replica.audit(.refused(error.message)) }
+        options.refusal = { [unowned self, unowned server] error, request, client in
+            if [.unauthorized, .forbidden].contains(error.status) {
+                replica.audit(.refused(error.message, from: client.ip))
+            }
+            server.onResponse?(
+                ResponseMark(sender: Caller.nobody, route: request?.route, begunAt: nil), error.status, client)
             if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }
             guard let request else { return error.response }
             guard routes.speaksJSONRPC(request.route) else { return routes.response(to: error, of: request) }
@@ -188,6 +197,7 @@ final class APIServer {
         openCalls.finishStopping()
         expiryTimer.take()?.close()
         graceTimer.take()?.close()
+        meter.close()
         leaseWaits.close()
         jobWaits.close()
         etcd.close()
@@ -206,179 +216,12 @@ final class APIServer {
         if authenticator.tokens.hasNeedlessWaits { loop.defer(authenticator.tokens.endNeedlessWaits) }
     }
 
-    // MARK: Requests
-
-    /// - Parameters:
-    ///   - mayInquire: false if the leader was asked for the tokens already.
-    ///   - isCurrent: true if the tokens are to be taken as they are known here.
-    private func handle(
-        _ request: HTTPRequest, _ handle: ResponseHandle, _ routes: Routes, mayInquire: Bool = true,
-        isCurrent: Bool = false
-    ) {
-        do throws(APIError) {
-            if let response = try routes.preflight(request) { return handle.respond(response) }
-            try routes.checkOrigin(of: request)
-            let access = routes.access(request.route)
-            switch try authenticator.identify(request, from: handle.client, for: access, isCurrent: isCurrent) {
-            case .caller(let caller):
-                if !replica.isClosed, !options.security.hasTLS(onClientPort: routes.isOpenToPages) {
-                    try routes.checkHost(of: request) { replica.memberAddress }
-                }
-                try perform(request, by: caller, handle, routes)
-            case .unknownToken where !mayInquire: throw .unknownToken
-            case .unknownToken:
-                authenticator.tokens.inquire { [self] failure in
-                    if let failure { return refuse(request, failure, handle, routes) }
-                    self.handle(request, handle, routes, mayInquire: false, isCurrent: true)
-                }
-            case .outdated:
-                // Without a leader the health of the cluster must still be told, and an open cluster gives stale reads.
-                let needsNobody = routes.needsNoLeader(request, isClosed: replica.isClosed)
-                let tokens = replica.tokenStanding
-                // A member that is catching up reports its health at once, but serves no data by old tokens.
-                let isAboutHealth = routes.needsNoLeader(request, isClosed: true)
-                if needsNobody && tokens == .leaderless || isAboutHealth && tokens == .lagging {
-                    return self.handle(request, handle, routes, isCurrent: true)
-                }
-                authenticator.tokens.inquire(needsLeader: !needsNobody) { [self] failure in
-                    if let failure, !needsNobody { return refuse(request, failure, handle, routes) }
-                    self.handle(request, handle, routes, mayInquire: failure != nil, isCurrent: true)
-                }
-            }
-        } catch {
-            refuse(request, error, handle, routes)
-        }
-    }
-
-    private func refuse(_ request: HTTPRequest, _ error: APIError, _ handle: ResponseHandle, _ routes: Routes) {
-        if [.unauthorized, .forbidden].contains(error.response.status) {
-            replica.audit(
-                .refused(
-                    "\(handle.client.ip): \(request.methodText) \(String(decoding: request.path, as: UTF8.self)): \(error.reason?.message ?? "")"
-                ))
-        }
-        if routes.isLogStream(request.route) { return handle.respond(StreamRequest.response(to: error, of: request)) }
-        guard routes.speaksJSONRPC(request.route) else { return handle.respond(error.response) }
-        handle.respond(sse?.refuse(request, error) ?? MCPEndpoint.response(to: error, of: request))
-    }
-
-    private func perform(
-        _ request: HTTPRequest, by caller: Caller, _ handle: ResponseHandle, _ routes: Routes
-    ) throws(APIError) {
-        let (route, admitted) = try routes.admit(request, by: caller, clock: { WallClock.milliseconds })
-        loop.begin(route.path.text)
-        guard let digests = try BodyDigests(of: request, route) else {
-            return try perform(route, admitted, handle, routes)
-        }
-        digests.verify(request.body, on: workers, while: { handle.isConnected }) { [self] mismatch in
-            do throws(APIError) {
-                if let mismatch { throw mismatch }
-                try perform(route, admitted, handle, routes)
-            } catch {
-                refuse(request, error, handle, routes)
-            }
-        }
-    }
-
-    private func perform(
-        _ route: Route, _ admitted: APIRequest, _ handle: ResponseHandle, _ routes: Routes
-    ) throws(APIError) {
-        let caller = admitted.caller
-        let size = admitted.http.body.count
-        switch route.action {
-        case .ask(let read):
-            guard route.body == .document || route.body == .conversation, size > JSONParser.inlineBytes
-            else {
-                return try submit(try admitted.call(read), by: caller, handle)
-            }
-            workers.run(size > Self.shortParseBytes ? .long : .short, while: { handle.isConnected }) {
-                Result { () throws(APIError) in try admitted.call(read) }
-            } then: { [self] call in
-                do throws(APIError) {
-                    try submit(try call.get(), by: caller, handle)
-                } catch {
-                    refuse(admitted.http, error, handle, routes)
-                }
-            }
-        case .administer(let read):
-            let change = try read(admitted)
-            try authenticator.check(change, by: caller, from: handle.client)
-            replica.administer(change, by: caller, handle)
-        case .tell(let response): handle.respond(response(replica.nodeState(clientAddress: clientAddress)))
-        case .probe(let response): handle.respond(response(admitted, replica.nodeState(clientAddress: clientAddress)))
-        case .handler(let handler): try perform(handler, admitted, handle, routes)
-        }
-    }
-
-    private func submit(_ call: APICall, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
-        try checkTokenChange(call.question)
-        if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
-        if let wait = call.jobWait { return jobWaits.begin(call, wait, for: caller, handle) }
-        if let followUp = call.followUp { return replica.submit(call, then: followUp, by: caller, handle) }
-        replica.submit(call.question, by: caller, for: .response(handle, call.respond))
-    }
-
     /// The node's address for clients, with `https://` if it speaks TLS; nil without a client port.
     var clientAddress: String? {
         clientPort.map { port in
             if let url = options.clientURLs.first { return url.clientAddress }
             let scheme = options.security.clientCertificate == nil ? "" : "https://"
             return scheme + options.reachableAddress(of: port.address)
-        }
-    }
-
-    private func perform(
-        _ handler: Route.Handler, _ request: APIRequest, _ handle: ResponseHandle, _ routes: Routes
-    ) throws(APIError) {
-        switch handler {
-        case .watch: try watch(request, handle)
-        case .logStream: try LogStreamChannel.serve(request, handle, by: logStreams)
-        case .backup: try Backup.take(of: replica, request, handle, openCalls)
-        case .etcd: GatewayChannel.serve(request, handle, by: etcd)
-        case .upload: try transfers.upload(request, handle)
-        case .download: try transfers.download(request, handle)
-        case .metrics: handle.respond(metrics(on: loop))
-        // The first request builds the page.
-        case .page: workers.run(.short, while: { handle.isConnected }, { Self.page.response }) { handle.respond($0) }
-        case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }
-        case .timeline: if let timeline = replica.timeline { handle.respond(timeline.response) }
-        case .clusterTimeline: replica.timeline?.collect { handle.respond($0) }
-        case .stopNotice:
-            replica.timeline?.record(try StopNotice(request))
-            handle.respond(HTTPResponse(.noContent))
-        case .purgeStatus: try reportPurge(request, handle)
-        case .log: try readLog(request, handle)
-        case .usage: try reportUsage(request, handle)
-        case .mcp:
-            guard let mcp else { throw routes.notFound(request.http) }
-            try mcp.handle(request.http, by: request.leasedCaller(), handle)
-        case .sse:
-            guard let sse else { throw routes.notFound(request.http) }
-            try sse.open(request.http, by: request.leasedCaller(), handle)
-        case .message:
-            guard let sse else { throw routes.notFound(request.http) }
-            try sse.takeMessage(request.http, by: request.leasedCaller(), handle)
-        case .relayedMessage: takeRelayed(try RelayedMessage(request.http), by: request.leasedCaller(), handle)
-        case .peer(let path):
-            let message = try path.message(in: request.http)
-            try authenticator.check(message.header.sender, against: handle.client)
-            // A check closes its connection, which must not look like the end of its sender's process.
-            if handle.connectionTag == nil, !message.isLinkCheck {
-                handle.connectionTag = message.header.sender.instance
-            }
-            if case .administer = message.body, handle.hasClientDisconnected {
-                return handle.respond(Administration.response(to: .refused(.disconnected)))
-            }
-            replica.submit(message, for: handle)
-        }
-    }
-
-    private func takeRelayed(_ message: RelayedMessage, by caller: Caller, _ handle: ResponseHandle) {
-        do throws(APIError) {
-            guard let sse else { throw RelayedMessage.unknownSession }
-            handle.respond(try sse.receive(message, by: caller))
-        } catch {
-            handle.respond(message.response(to: error))
         }
     }
 }

@@ -56,6 +56,25 @@ public struct MetricsDocument {
         line("\(name)_count", "", String(sum))
     }
 
+    /// The same for values in seconds.
+    mutating func add(_ name: String, _ type: String, _ help: String, times: [(labels: String, nanoseconds: UInt64)]) {
+        guard !times.isEmpty else { return }
+        header(name, type, help)
+        for (labels, nanoseconds) in times { line(name, labels, MetricsDocument.seconds(nanoseconds)) }
+    }
+
+    /// A label value: the text format escapes backslashes, quotes and line feeds.
+    static func escaped(_ text: [UInt8]) -> String {
+        let bytes = text.flatMap { byte -> [UInt8] in
+            switch byte {
+            case UInt8(ascii: "\\"), UInt8(ascii: "\""): [UInt8(ascii: "\\"), byte]
+            case UInt8(ascii: "\n"): Array(#"\n"#.utf8)
+            default: [byte]
+            }
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
     private mutating func header(_ name: String, _ type: String, _ help: String) {
         text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
     }

@@ -78,9 +78,10 @@ public struct OriginValidator: Sendable {
         HTTPHeader(
             "Access-Control-Expose-Headers",
             """
-            Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-First-Index, \
-            Raftd-Revision, Raftd-Version, Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, \
-            Stream-Cursor, Stream-Next-Offset, Stream-Stopped, Stream-Up-To-Date, Stream-Writer
+            Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-Cluster, \
+            Raftd-First-Index, Raftd-Members, Raftd-Node, Raftd-Revision, Raftd-Version, Repr-Digest, Retry-After, \
+            Stream-Close-Reason, Stream-Closed, Stream-Cursor, Stream-Next-Offset, Stream-Stopped, Stream-Up-To-Date, \
+            Stream-Writer
             """
         ),
     ]

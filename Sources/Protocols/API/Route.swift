@@ -81,8 +81,12 @@ public final class Route: Sendable {
         case cluster
         /// The last hour of this node, and of all members.
         case timeline, clusterTimeline
-        /// See ``StopNotice``.
-        case stopNotice
+        /// The busiest clients of this node, and of all members.
+        case clients, clusterClients
+        /// See ``MemberList``.
+        case members, targets
+        /// See ``StopNotice`` and ``ChangeNotice``.
+        case stopNotice, changeNotice
         /// The transports of MCP: Streamable HTTP, and the two paths of HTTP+SSE.
         case mcp, sse, message
         /// A message of HTTP+SSE that another node has forwarded.
@@ -104,6 +108,7 @@ public final class Route: Sendable {
     /// The way to make the write conditional, for that rejection.
     let alternative: String?
     public let action: Action
+    public let kind: RouteKind
 
     init(
         _ methods: [HTTPMethod], _ path: PathPattern, _ access: Access, _ action: Action, on ports: Ports = .client,
@@ -120,12 +125,22 @@ public final class Route: Sendable {
         self.conditions = methods == [.delete] ? conditions.union(.impliedMatch) : conditions
         self.alternative = alternative
         self.action = action
+        kind = RouteKind(path: path.text)
     }
 
     /// True if errors are sent as JSON-RPC errors.
     public var speaksJSONRPC: Bool {
         guard case .handler(let handler) = action else { return false }
         return [.mcp, .sse, .message, .relayedMessage].contains(handler)
+    }
+
+    /// The methods and the pattern, which contain nothing of a request.
+    public var name: String { (methods.prefix(1).map(\.name) + [path.text]).joined(separator: " ") }
+
+    /// True if the client decides how long its request takes.
+    public var isPacedByClient: Bool {
+        guard case .handler(let handler) = action else { return false }
+        return handler == .upload || handler == .download || handler == .logStream || handler == .backup
     }
 
     /// True if the response may be a stream.

@@ -106,6 +106,9 @@ public struct Routes: Sendable {
         return error.response
     }
 
+    /// - Parameter route: its number; see ``policy(for:)``.
+    public subscript(route: Int?) -> Route? { route.map { routes[$0] } }
+
     /// True if errors of a route are sent as JSON-RPC errors.
     /// - Parameter route: its number; see ``policy(for:)``.
     public func speaksJSONRPC(_ route: Int?) -> Bool { route.map { routes[$0].speaksJSONRPC } ?? false }
@@ -123,7 +126,7 @@ public struct Routes: Sendable {
         guard let route = request.route.map({ routes[$0] }) else { return true }
         switch route.action {
         case .tell, .probe, .handler(.cluster), .handler(.metrics), .handler(.page), .handler(.timeline),
-            .handler(.clusterTimeline):
+            .handler(.clusterTimeline), .handler(.clusterClients), .handler(.members), .handler(.targets):
             return true
         case .ask, .handler(.download):
             let consistency = QueryParameters(request.query)?.first("consistency")
@@ -195,7 +198,10 @@ public struct Routes: Sendable {
     public func checkHost(of request: HTTPRequest, memberAddress: () -> String?) throws(APIError) {
         switch access(request.route) {
         case .everybody, .node, .relay, .joiningNode: return
-        case .metrics: if let route = request.route, case .handler(.metrics) = routes[route].action { return }
+        case .metrics:
+            if case .handler(let handler)? = self[request.route]?.action, [.metrics, .targets].contains(handler) {
+                return
+            }
         case .permitted, .administrator, .etcd: break
         }
         try origins.checkHost(of: request, memberAddress: memberAddress)

@@ -164,6 +164,11 @@ extension Routes {
             // The node and its cluster
             Route(read, "/v1/cluster", .metrics, .handler(.cluster), on: .both),
             Route(read, "/v1/cluster/timeline", .metrics, .handler(.clusterTimeline), on: .both),
+            Route(read, "/v1/cluster/clients", .metrics, .handler(.clusterClients), on: .both),
+            Route(read, "/v1/members", .permitted, .handler(.members), on: .both),
+            Route(read, "/v1/members/prometheus", .metrics, .handler(.targets), on: .both),
+            Route(read, "/raft/clients", .node, .handler(.clients), on: .cluster),
+            Route([.post], "/raft/changed", .node, .handler(.changeNotice), on: .cluster, body: .administration),
             Route(read, "/raft/timeline", .node, .handler(.timeline), on: .cluster),
             Route([.post], "/raft/stopping", .node, .handler(.stopNotice), on: .cluster, body: .administration),
             Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),

@@ -67,8 +67,9 @@ public enum TimelineDocuments {
         }
         let outages = Outages(objects("spans", in: documents).compactMap(Observations.Span.init))
         let total = totalWrites(in: documents, now: now)
-        let periods =
+        let periods: [(kind: String, times: Range<UInt64>)] =
             outages.withoutLeader.map { (kind: "no_leader", times: $0) }
+            + outages.withoutService.map { (kind: "outage", times: $0) }
             + outages.withoutTolerance.map { (kind: "no_fault_tolerance", times: $0) }
         let body = [UInt8].object { json in
             json.pair("time", now)

@@ -21,7 +21,8 @@ public final class EtcdCall {
     let encoding: Encoding
     let server: EtcdServer
     /// Known from its first request on.
-    var caller = Caller.nobody { didSet { registration?.caller = caller } }
+    public internal(set) var caller = Caller.nobody { didSet { registration?.caller = caller } }
+    public let origin: ClientOrigin?
     /// The watches of a call that has any.
     var watches: WatchStream?
     /// The renewals of a stream of keep-alives.
@@ -65,6 +66,7 @@ public final class EtcdCall {
         (self.requiresLeader, self.timeoutMilliseconds) = (requiresLeader, timeoutMilliseconds)
         (encoding, begunAt) = (channel.encoding, server.environment.nowNanoseconds)
         isMultiplexed = channel.isMultiplexed
+        origin = channel.origin
         if method.shape != .bidirectional { awaitsBytesSince = begunAt }
     }
 
@@ -72,6 +74,10 @@ public final class EtcdCall {
     /// during one, and kube-apiserver drops its cache if they are refused.
     var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
     public var isOpen: Bool { !isClosed && registration?.pendingEnd == nil }
+    /// The name of a known method; never a text of the client.
+    public var methodName: String { method.rejection == nil ? method.name : "an unknown method" }
+    /// Its start in monotonic nanoseconds; `nil` if its client decides how long it takes.
+    public var timedSince: UInt64? { method.shape == .unary ? begunAt : nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { isOpen && !isBlocked && (permit != nil || channel?.isWritable == true) }
 
@@ -126,9 +132,12 @@ public final class EtcdCall {
     }
 
     /// Ends the call without a word: its client is gone, or has cancelled it.
-    public func close() {
+    public func close() { close(as: .served) }
+
+    private func close(as result: ClientTraffic.Result) {
         guard !isClosed else { return }
         isClosed = true
+        server.onCallEnd?(self, result)
         channel = nil
         for message in exchange(&waiting, with: []) { budget.bytes -= message.count + 64 }
         releasePart()
@@ -196,6 +205,17 @@ public final class EtcdCall {
         let error: EtcdError? = registration?.pendingEnd.map(EtcdError.init) ?? error
         server.count(error)
         channel.finish(error)
-        close()
+        close(as: error?.result ?? .served)
+    }
+}
+
+extension EtcdError {
+    /// As for the status of HTTP that corresponds to its code.
+    fileprivate var result: ClientTraffic.Result {
+        switch code {
+        case .notFound, .failedPrecondition: .served
+        case .invalidArgument, .permissionDenied, .outOfRange, .unimplemented, .unauthenticated: .rejected
+        case .unknown, .deadlineExceeded, .resourceExhausted, .internal, .unavailable: .failed
+        }
     }
 }

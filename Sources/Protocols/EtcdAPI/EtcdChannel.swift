@@ -1,3 +1,4 @@
+public import API
 import Bytes
 public import Etcd
 public import HTTP
@@ -14,6 +15,8 @@ public protocol EtcdChannel: AdminConnection {
     var hasClientLeft: Bool { get }
     /// The name of a request header with a condition that the call would ignore.
     var conditionHeader: String? { get }
+    /// `nil` without a socket.
+    var origin: ClientOrigin? { get }
 
     /// True if a message of this size needs a permit of the server's budget.
     func needsPermit(for byteCount: Int) -> Bool
@@ -29,6 +32,8 @@ public protocol EtcdChannel: AdminConnection {
 /// The defaults suit a channel without a socket, a budget or condition headers.
 extension EtcdChannel {
     public var conditionHeader: String? { nil }
+
+    public var origin: ClientOrigin? { nil }
 
     public var hasClientDisconnected: Bool { false }
 

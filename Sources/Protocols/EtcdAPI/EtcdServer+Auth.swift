@@ -12,10 +12,10 @@ extension EtcdServer {
     @inline(never)
     func identify(_ call: EtcdCall, for access: EtcdMethod.Access, isCurrent: Bool = false) throws(EtcdError) -> Bool {
         guard call.caller === Caller.nobody, access != .everybody else { return true }
-        guard let caller = try caller(with: call.credentials, isCurrent: isCurrent) else { return false }
-        call.caller = caller
+        guard let caller = try caller(with: call.credentials, of: call, isCurrent: isCurrent) else { return false }
+        call.caller = call.origin?.locate(caller) ?? caller
         if access == .administrator, !caller.rules.isAdministrator {
-            try permit { throw caller.forbidden("administer the cluster") }
+            try permit(call) { throw caller.forbidden("administer the cluster") }
         }
         return true
     }
@@ -45,7 +45,9 @@ extension EtcdServer {
     }
 
     /// - Returns: `nil` if the leader must be asked first.
-    private func caller(with credentials: TokenVerifier.Credentials, isCurrent: Bool) throws(EtcdError) -> Caller? {
+    private func caller(with credentials: TokenVerifier.Credentials, of call: EtcdCall, isCurrent: Bool)
+        throws(EtcdError) -> Caller?
+    {
         do throws(APIError) {
             if case .caller(let caller) = try tokens.identify(credentials, isCurrent: isCurrent) {
                 return caller
@@ -53,7 +55,7 @@ extension EtcdServer {
             guard isCurrent else { return nil }
             throw .unknownToken
         } catch {
-            replica.audit(.refused("etcd API call: \(error.reason?.message ?? "")"))
+            replica.audit(.refused("etcd API call: \(error.reason?.message ?? "")", from: call.origin?.address))
             guard case .none = credentials.authorization else { throw .invalidToken }
             throw credentials.commonName == nil ? .userEmpty : .permissionDenied
         }
@@ -68,15 +70,15 @@ extension EtcdServer {
     /// The rest of a large request is not received from somebody who may do nothing.
     func admitLargeRequest(of call: EtcdCall) throws(EtcdError) {
         // discarded: the caller is found again when the request is whole
-        if !tokens.areMissing { _ = try caller(with: call.credentials, isCurrent: true) }
+        if !tokens.areMissing { _ = try caller(with: call.credentials, of: call, isCurrent: true) }
     }
 
     /// Runs a check of the caller's rules. etcd's error has no reason, so that goes to the audit log.
-    func permit(_ check: () throws -> Void) throws(EtcdError) {
+    func permit(_ call: EtcdCall, _ check: () throws -> Void) throws(EtcdError) {
         do {
             try check()
         } catch {
-            replica.audit(.refused("\(error)"))
+            replica.audit(.refused("\(error)", from: call.origin?.address))
             throw .permissionDenied
         }
     }
@@ -87,7 +89,8 @@ extension EtcdServer {
             let credentials = TokenVerifier.Credentials(
                 authorization: .init(etcd: ArraySlice(request.password.utf8)), commonName: nil)
             // discarded: a failed login does not tell why
-            guard let caller = try? caller(with: credentials, isCurrent: true), caller.name == request.name else {
+            guard let caller = try? caller(with: credentials, of: call, isCurrent: true), caller.name == request.name
+            else {
                 throw .authenticationFailed
             }
             call.reply(AuthenticateResponse.with { $0.token = request.password })

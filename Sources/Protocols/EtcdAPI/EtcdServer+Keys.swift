@@ -34,7 +34,7 @@ extension EtcdServer {
         var request = request
         if request.key.isEmpty { request.key = [0] }
         do throws(EtcdError) {
-            try permit { try call.caller.require(request.keys, toWrite: false) }
+            try permit(call) { try call.caller.require(request.keys, toWrite: false) }
             hub.create(request, on: stream)
         } catch {
             hub.refuse("rpc error: code = PermissionDenied desc = \(error.message)", on: stream)

@@ -31,7 +31,7 @@ extension EtcdServer {
 
     func keepAlive(_ request: LeaseRequest, _ call: EtcdCall) throws(EtcdError) {
         if !call.caller.rules.isAdministrator {
-            try permit(call.caller.requireEtcdLeases)
+            try permit(call, call.caller.requireEtcdLeases)
             try keys(of: request, for: call, toWrite: true)
         }
         let renewals: LeaseRenewals = call.renewals ?? LeaseRenewals(of: call)
@@ -55,7 +55,7 @@ extension EtcdServer {
     }
 
     func leases(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
-        try permit { try call.caller.require(KeyRange(prefix: []), toWrite: false) }
+        try permit(call) { try call.caller.require(KeyRange(prefix: []), toWrite: false) }
         readBarrier(for: call) { self.listLeases(for: call) }
     }
 
@@ -80,7 +80,7 @@ extension EtcdServer {
     private func keys(of lease: LeaseRequest, for call: EtcdCall, toWrite isWrite: Bool) throws(EtcdError) -> [[UInt8]]
     {
         let keys = replica.stateMachine.keyspace.keys(ofLease: lease.id)
-        try permit { for key in keys { try call.caller.require(KeyRange(key), toWrite: isWrite) } }
+        try permit(call) { for key in keys { try call.caller.require(KeyRange(key), toWrite: isWrite) } }
         return keys
     }
 }

@@ -76,7 +76,7 @@ extension EtcdServer {
     private func contend(
         _ request: CampaignRequest, value: [UInt8]?, _ call: EtcdCall, won: @escaping (LeaderKey) -> Void
     ) throws(EtcdError) {
-        try permit { try call.caller.require(.contenders(for: request.name), toWrite: true) }
+        try permit(call) { try call.caller.require(.contenders(for: request.name), toWrite: true) }
         let contender = Contender(
             name: request.name, lease: request.lease == 0 ? randomLeaseID() : request.lease,
             createsLease: request.lease == 0, value: value)

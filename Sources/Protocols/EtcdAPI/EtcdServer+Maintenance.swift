@@ -49,7 +49,7 @@ extension EtcdServer {
 
     private func administer(_ change: AdminRequest, _ call: EtcdCall, then step: @escaping () -> Void) {
         guard let channel = call.channel else { return }
-        call.onEnd = replica.administer(change, by: call.caller.name, on: channel) {
+        call.onEnd = replica.administer(change, by: call.caller.auditName, on: channel) {
             if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
         }
     }

@@ -23,6 +23,8 @@ public final class EtcdServer {
     let unauthenticatedBudget = RequestBudget(bytes: 16 << 20)
     /// The node's address for clients.
     public var clientAddress: String?
+    /// Called once for each call, when it ends.
+    public var onCallEnd: ((EtcdCall, ClientTraffic.Result) -> Void)?
     /// The reads that run on workers, or wait for one.
     var longReadCount: Int = 0
 

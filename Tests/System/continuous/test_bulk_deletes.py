@@ -39,7 +39,7 @@ def test_every_api_logs_the_token_count_and_revision_but_no_name(node):
     nested = call(janitor, "kv/txn", success=[operation]).json()["header"]["revision"]
 
     wait_logged(node, "delete 5 keys")
-    assert re.findall(r"audit: janitor: (.*)", node.logged) == [
+    assert re.findall(r"audit: janitor from 127\.0\.0\.1: (.*)", node.logged) == [
         f"delete 2 session logs by prefix at revision {logs}",
         f"delete 2 keys by prefix at revision {keys}",
         f"delete 3 session logs by prefix at revision {tool}",

@@ -23,6 +23,8 @@ MESSAGES = [
     "report",
     "timeline",
     "stopping",
+    "changed",
+    "clients",
 ]
 OF_NODES = {f"/raft/{name}" for name in MESSAGES}
 """Only other nodes talk here, with a certificate (docs/internals/protocol.md)."""

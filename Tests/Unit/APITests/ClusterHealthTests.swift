@@ -30,6 +30,8 @@ import Testing
         var leaderless: [String] = []
         /// Nil for a leader of 0.5.
         var redundancy: Redundancy?
+        var problemAges = ProblemAges()
+        var tlsFailures: [String: String] = [:]
     }
 
     private static let names = ["n1", "n2", "n3"]
@@ -59,6 +61,8 @@ import Testing
         status.redundancy = seen.redundancy
         var figures = NodeFigures()
         figures.troubles = seen.troubles
+        figures.problemAges = seen.problemAges
+        figures.tlsFailures = seen.tlsFailures
         return NodeState(status: status, clientAddress: nil, figures: figures)
     }
 
@@ -71,6 +75,32 @@ import Testing
     }
 
     private static let leader = Seen(role: .leader)
+
+    @Test func aProblemKeepsItsAgeWhenAnotherMemberIsAskedOrItsExplanationChanges() throws {
+        var leader = Self.leader
+        leader.silent = ["n3": 1]
+        var follower = Seen()
+        follower.troubles = [.diskFull("n2")]
+        let first = ClusterHealth(node("n1", leader), answers: [MemberReport.response(node("n2", follower)).body, nil])
+        #expect(first.findings.map { "\($0.kind.rawValue) \($0.member)" } == ["unreachable n3", "disk_full n2"])
+
+        follower.problemAges = ProblemAges(first.findings).advanced(bySeconds: 300)
+        leader.tlsFailures = ["n3:1": "the certificate of n3 has expired"]
+        let verdict = try #require(try document(leader, [follower, nil])["verdict"]?.string)
+        #expect(
+            verdict.hasPrefix("DEGRADED for 5 min: n3 is running, but the TLS connections from n1 to it fail: the c"))
+        #expect(
+            try document(Self.leader, [follower, Seen()])["verdict"]?.string?.hasPrefix("DEGRADED for 5 min") == true)
+    }
+
+    @Test func aMajorityThatFailsInTLSIsNotAdvisedToRestart() throws {
+        var own = Seen(leader: nil, silent: ["n2": 40, "n3": 40])
+        own.tlsFailures = ["n2:1": "expired", "n3:1": "expired"]
+        let health = try document(own, [nil, nil])
+        #expect(health["cure"]?.string?.contains("--cluster-ca") == true)
+        let kinds = health["troubles"]?.array?.map { $0.object?["kind"]?.string }
+        #expect(kinds == ["no_leader", "tls_failure", "tls_failure"])
+    }
 
     @Test func aHealthyClusterSaysHowManyMayFail() throws {
         let document = try document(Self.leader, [Seen(), Seen()])

@@ -38,7 +38,7 @@ import Testing
         let ids = paths.members.flatMap { path in
             (path.value.object?.members ?? []).compactMap { $0.value.object?["operationId"]?.string }
         }
-        #expect(ids.count == 92 && Set(ids).count == 92)
+        #expect(ids.count == 95 && Set(ids).count == 95)
     }
 
     @Test func whoWritesAKeyLearnsOfAllConditions() throws {

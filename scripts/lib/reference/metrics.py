@@ -12,12 +12,13 @@ from .markdown import blocks, codes, prose, table
 from .swift import SwiftSources
 
 SECTIONS = {
+    "Health": r"raftd_health_",
     "Consensus": r"raftd_(raft|peer)_",
     "Log, snapshots and disk": r"raftd_(log|snapshots?|disk)_",
     "State": r"raftd_state_",
     "Heap contents": r"raftd_contents_",
     "Backups": r"raftd_backup_",
-    "Client requests": r"raftd_http_",
+    "Client requests": r"raftd_(http|client)_",
     "etcd API and history": r"raftd_(etcd|history)_",
     "Node and process": r"",
 }

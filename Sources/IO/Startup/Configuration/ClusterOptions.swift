@@ -118,7 +118,7 @@ struct PeerList {
 
 extension Host {
     /// True for `localhost` and for a loopback IP address.
-    fileprivate static func isLoopback(_ host: String) -> Bool {
+    public static func isLoopback(_ host: String) -> Bool {
         canonical(host) == "localhost" || SocketAddress(ip: host, port: 0)?.isLoopback == true
     }
 }

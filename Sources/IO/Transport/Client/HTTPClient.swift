@@ -30,14 +30,16 @@ public final class HTTPClient {
 
     let loop: EventLoop
     let dialler: Dialler
-    private let options: HTTPClientOptions
+    let options: HTTPClientOptions
     private let authority: String
     private(set) var state = State.idle
     /// The protocol state of the current connection.
     private var connection: ClientConnection
     private var hasAnswered = false
     /// The failure after which no connection was made yet.
-    private var failure: HTTPClientError?
+    private(set) var failure: HTTPClientError?
+    /// The reason why the last connection failed, if that was its TLS handshake or the rejection of a certificate.
+    public private(set) var tlsFailure: String?
     /// The TLS of the next connection; nil for plain HTTP. After a change the present one closes as soon as it has answered all it was asked.
     public var tls: ClientTLS? {
         didSet { reconnect() }
@@ -45,21 +47,21 @@ public final class HTTPClient {
     private var isOutdated = false
     /// True if the next connection is made without TLS; see ``ClientTLS/mayFallBack``.
     private var isFallingBack = false
-    private var waiting: [HTTPExchange] = []
+    var waiting: [HTTPExchange] = []
     private(set) var inFlight: [HTTPExchange] = []
     /// True while reading is paused; see `HTTPClient+Streaming.swift`.
     var isPaused = false
     /// The time limit without data in a response that is delivered in parts.
     var silenceMilliseconds: UInt64 = 0
-    private var queuedBytes = 0
+    var queuedBytes = 0
     private var backoff: Backoff
     private var pauseEnd: UInt64 = 0
     private var pauseTimer: Timer?
-    private var deadlineTimer: Timer?
+    var deadlineTimer: Timer?
     /// Exists while a large transfer is sampled.
-    private var sampleTimer: Timer?
+    var sampleTimer: Timer?
     /// The deadline for which the timer is set.
-    private var armedFor: UInt64?
+    var armedFor: UInt64?
 
     /// - Parameters:
     ///   - host: a name or an IP address, without brackets.
@@ -240,6 +242,7 @@ extension HTTPClient {
     private func dialFailed(_ error: HTTPClientError) {
         state = .idle
         failure = error
+        tlsFailure = nil
         pause()
         for exchange in takeWaiting() { exchange.fail(error) }
         advance()
@@ -295,6 +298,7 @@ extension HTTPClient: TCPConnectionDelegate {
         // Requests leave once the handshake is complete. In TLS 1.3 the server judges the client's certificate only after that; then it refuses
         // the connection before it reads any.
         let wasRefused = tcp.isHandshaking || !hasAnswered && error?.tls?.isRefusalByPeer == true
+        tlsFailure = wasRefused ? error?.tls?.description : nil
         isFallingBack = wasRefused && tls?.mayFallBack == true
         disconnect(tcp, wasRefused ? .notSent(reason) : .lost(reason))
     }
@@ -306,6 +310,7 @@ extension HTTPClient: TCPConnectionDelegate {
     /// Delivers events. Completions may call the client, so its state must be consistent before.
     private func handOn(_ events: [ClientConnection.Event]) {
         guard !events.isEmpty else { return }
+        if !hasAnswered { tlsFailure = nil }
         hasAnswered = true
         backoff.succeeded()
         // The usual case needs no array of exchanges, which would add over 1 % to a put on the leader.
@@ -330,7 +335,7 @@ extension HTTPClient: TCPConnectionDelegate {
     }
 
     /// - Parameter error: the error for requests in flight that have not timed out.
-    private func disconnect(_ tcp: TCPConnection, _ error: HTTPClientError, now: UInt64 = 0) {
+    func disconnect(_ tcp: TCPConnection, _ error: HTTPClientError, now: UInt64 = 0) {
         guard isCurrent(tcp) else { return }
         state = .idle
         tcp.close()
@@ -346,55 +351,5 @@ extension HTTPClient: TCPConnectionDelegate {
         }
         onDisconnect?(error)
         if case .idle = state { advance() }
-    }
-}
-
-// MARK: - Time
-
-extension HTTPClient {
-    func arm(for deadline: UInt64) {
-        if let armedFor, armedFor <= deadline { return }
-        armedFor = deadline
-        let now = loop.nowNanoseconds
-        let distance = deadline > now ? deadline - now : 0
-        deadlineTimer?.start(afterMilliseconds: (distance + 999_999) / 1_000_000)
-    }
-
-    private func startSampling() {
-        guard progress != nil, sampleTimer == nil else { return }
-        sampleTimer = Timer(on: loop) { [weak self] in self?.sample() }
-        let interval: UInt64 = TransferMeter.intervalMilliseconds
-        sampleTimer?.start(afterMilliseconds: interval, repeatingMilliseconds: interval)
-    }
-
-    private func sample() {
-        guard let progress, case .connected(let tcp) = state,
-            queuedBytes >= TransferMeter.largeBytes || progress.isReceiving
-        else {
-            sampleTimer.take()?.close()
-            return
-        }
-        guard let transfer = progress.sample(tcp, oldest: inFlight.first, now: loop.nowNanoseconds) else { return }
-        // On a full link TCP may need several retransmissions, and progress is watched here anyway.
-        if let milliseconds = options.userTimeoutMilliseconds {
-            tcp.setUserTimeout(milliseconds: UInt32(clamping: 4 * UInt64(milliseconds)))
-        }
-        progress.onSlowTransfer(transfer)
-    }
-
-    private func deadlineReached() {
-        armedFor = nil
-        let now = loop.nowNanoseconds
-        progress?.extend(waiting + inFlight, now: now)
-        let expired = waiting.filter { $0.deadline <= now }
-        if !expired.isEmpty { waiting.removeAll { $0.deadline <= now } }
-        for exchange in expired { queuedBytes -= exchange.bytes }
-        // While it pauses after a failure, that tells more than the time.
-        let cause = failure.map { .notSent($0.reason) } ?? dialler.pendingLookup ?? .timedOut(wasSent: false)
-        for exchange in expired { exchange.fail(cause) }
-        if case .connected(let tcp) = state, inFlight.contains(where: { $0.deadline <= now }) {
-            disconnect(tcp, .lost("another request on the same connection timed out"), now: now)
-        }
-        if let next = (waiting + inFlight).map(\.deadline).min(), next != .max { arm(for: next) }
     }
 }

@@ -133,7 +133,7 @@ final class HTTP2Exchange: Responder {
         let request: HTTPRequest? = reader?.partial
         let hook: (() -> Void)? = closeHook
         responseHeaders = request?.responseHeaders ?? []
-        deliver(session.options.refusal?(error, request) ?? error.response, to: .first, holding: nil)
+        deliver(session.options.refusal?(error, request, client) ?? error.response, to: .first, holding: nil)
         stage = .closed
         hook?()
     }

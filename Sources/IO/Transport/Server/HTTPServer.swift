@@ -31,6 +31,14 @@ public final class HTTPServer {
     /// Called ten times a second with the tag of each connection on which a large transfer is slow, but advancing.
     public var onSlowTransfer: ((AnyHashable, SlowTransfer) -> Void)?
 
+    /// Called for each response whose handle has a mark.
+    public var onResponse: ((ResponseMark, HTTPStatus, HTTPClientIdentity) -> Void)?
+
+    /// Sent with every response, after those of the options.
+    public var changingHeaders: [HTTPHeader] = [] {
+        didSet { updateCommonHeaders() }
+    }
+
     /// The TLS of new connections; nil for plain HTTP. Those that are open go on as they began.
     public var tls: TLSContext?
 
@@ -216,7 +224,8 @@ public final class HTTPServer {
     }
 
     private func updateCommonHeaders() {
-        commonHeaders.set(secondsSince1970: UInt64(max(0, time(nil))), constant: options.responseHeaders)
+        commonHeaders.set(
+            secondsSince1970: UInt64(max(0, time(nil))), constant: options.responseHeaders + changingHeaders)
     }
 
     private func sweep() {

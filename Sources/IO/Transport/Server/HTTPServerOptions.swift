@@ -40,7 +40,7 @@ public struct HTTPServerOptions {
     public var handshakeMilliseconds: UInt64 = 10_000
     /// Makes the response to a request that cannot be parsed, from the error and the request's head if that was parsed; nil sends the
     /// error's own response.
-    public var refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)?
+    public var refusal: ((HTTPParseError, HTTPRequest?, HTTPClientIdentity) -> HTTPResponse)?
     /// The size of each pool of the server's `ResponseBudget`.
     public var responsePoolBytes: Int = 128 << 20
     /// The number of bytes waiting for a client at which its stream stops being writable.

@@ -11,14 +11,31 @@ public struct ResponseHandle {
 
     let responder: any Responder
     let id: ServerConnection.RequestID
+    /// If set, the response is reported to `HTTPServer.onResponse`, also if its client has gone.
+    public var mark: ResponseMark?
 
     /// Sends a whole response. Pipelined requests may be answered in any order.
-    public func respond(_ response: HTTPResponse) { responder.respond(id, response) }
+    public func respond(_ response: HTTPResponse) {
+        report(response.status)
+        responder.respond(id, response)
+    }
+
+    private func report(_ status: HTTPStatus) {
+        if let mark { responder.server.onResponse?(mark, status, client) }
+    }
+
+    /// The same handle for a request whose client decides how long it takes.
+    public var untimed: ResponseHandle {
+        var handle: ResponseHandle = self
+        handle.mark?.begunAt = nil
+        return handle
+    }
 
     /// Sends the response that `make` returns. For a large one it runs on a worker, once the budget has room.
     /// - Parameter byteCount: an estimate of the body's size.
     public func respond(byteCount: Int, _ make: @escaping @Sendable () -> HTTPResponse) {
         guard byteCount > ResponseHandle.largeBytes else { return respond(make()) }
+        report(.ok)
         responder.respond(id, byteCount: byteCount, make)
     }
 
@@ -29,6 +46,7 @@ public struct ResponseHandle {
 
     /// Sends a response that the caller has made room for.
     public func respond(_ response: HTTPResponse, holding permit: ResponseBudget.Permit?) {
+        report(response.status)
         responder.deliver(response, to: id, holding: permit)
     }
 
@@ -43,7 +61,8 @@ public struct ResponseHandle {
         _ head: HTTPResponse, length: Int? = nil, isLive: Bool = false,
         onEvent: @escaping (ResponseStream.Event) -> Void
     ) -> ResponseStream {
-        responder.startStream(id, head, length: length, isLive: isLive, onEvent)
+        untimed.report(head.status)
+        return responder.startStream(id, head, length: length, isLive: isLive, onEvent)
     }
 
     /// Reads the next `count` bytes of a body that comes in parts; fewer only at its end. One part at a time.
@@ -82,11 +101,32 @@ public struct ResponseHandle {
     }
 }
 
+/// What a handler needs to account for a response.
+public struct ResponseMark {
+    /// The sender of the request.
+    public let sender: AnyObject
+    /// See `HTTPRequest.route`.
+    public let route: Int?
+    /// In monotonic nanoseconds; `nil` if the client decides how long the request takes.
+    public var begunAt: UInt64?
+
+    public init(sender: AnyObject, route: Int?, begunAt: UInt64?) {
+        self.sender = sender
+        self.route = route
+        self.begunAt = begunAt
+    }
+}
+
 /// The client of a connection, as far as the connection tells.
 public struct HTTPClientIdentity {
     let connection: TCPConnection
 
     public var address: SocketAddress? { connection.remoteAddress }
+    /// Any object of the handler, which lasts as long as the connection.
+    public var context: AnyObject? {
+        get { connection.context }
+        nonmutating set { connection.context = newValue }
+    }
     /// The names in its certificate, which was verified as that of a node; empty without one.
     public var certificateNames: [String] { connection.peerNames }
     /// The common name in its certificate, at a port for clients; nil without one.

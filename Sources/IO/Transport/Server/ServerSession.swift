@@ -73,8 +73,13 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         let policy = options.policy.map { policy in
             { (request: HTTPRequest) in policy(request, HTTPClientIdentity(connection: tcp)) }
         }
+        let refusal = options.refusal.map { refusal in
+            { (error: HTTPParseError, request: HTTPRequest?) in
+                refusal(error, request, HTTPClientIdentity(connection: tcp))
+            }
+        }
         connection = ServerConnection(
-            limits: options.limits, timeouts: options.timeouts, policy: policy, refusal: options.refusal,
+            limits: options.limits, timeouts: options.timeouts, policy: policy, refusal: refusal,
             commonHeaders: server.commonHeaders, now: now
         )
         opening = options.servesHTTP2 ? ([], options) : nil

@@ -76,6 +76,7 @@ struct GRPCChannel: EtcdChannel {
 
     var encoding: Encoding { .protobuf }
     var isMultiplexed: Bool { true }
+    var origin: ClientOrigin? { session.client.origin }
     var hasClientLeft: Bool { false }
     /// On a crowded connection each stream gets one message at a time.
     var isWritable: Bool { stream.pendingBytes < (session.pendingBytes < GRPCChannel.freeBytes ? 16 << 10 : 1) }

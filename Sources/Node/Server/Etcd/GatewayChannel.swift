@@ -42,6 +42,7 @@ final class GatewayChannel: EtcdChannel {
 
     var encoding: Encoding { .json }
     var isMultiplexed: Bool { false }
+    var origin: ClientOrigin? { handle.client.origin }
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
     var hasClientDisconnected: Bool { handle.hasClientDisconnected }

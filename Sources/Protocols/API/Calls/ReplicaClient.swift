@@ -28,6 +28,9 @@ public protocol ReplicaClient: AnyObject {
         -> () -> Void
     /// Writes a line of the audit log.
     func audit(_ event: AuditEvent)
+    /// Adds the sender of a change of the members to the events of all members. Call it before the change is submitted.
+    /// - Returns: a closure to call once the change is done.
+    func prepareNotice(of change: AdminRequest, by sender: String) -> () -> Void
     /// - Parameter clientAddress: the node's address for clients; `nil` without a client port.
     func nodeState(clientAddress: String?) -> NodeState
 }
@@ -36,28 +39,27 @@ public protocol ReplicaClient: AnyObject {
 public struct AdmittedRequest {
     public let body: ClientRequest.Body
     /// The receiver of the answer must audit it.
-    public let bulkDeletion: BulkDeletion?
+    public let audited: AuditedRequest?
 
     fileprivate init(_ body: ClientRequest.Body, by caller: Caller) {
         self.body = body
-        bulkDeletion = BulkDeletion.of(body, by: caller)
+        audited = AuditedRequest.of(body, by: caller)
     }
 }
 
 extension ReplicaClient {
     public var sharedState: SharedState { SharedState(stateMachine) }
+    public func prepareNotice(of _: AdminRequest, by _: String) -> () -> Void { {} }
     public var lastApplied: LogIndex { sharedState.value.position.index }
     public var etcdRevision: Int64 { sharedState.value.etcdRevision }
     public var tokenRevision: UInt64 { sharedState.value.tokenRevision }
 
-    /// Checks a request against its caller's rules, and audits administration and rejections.
+    /// Checks a request against its caller's rules, and audits a rejection.
     public func admit(_ request: ClientRequest.Body, by caller: Caller) throws(RequestFailure) -> AdmittedRequest {
         do throws(Forbidden) {
-            let admitted = try caller.admit(request)
-            if let change = admitted.administration { audit(.administered(change, by: caller.name)) }
-            return AdmittedRequest(admitted, by: caller)
+            return AdmittedRequest(try caller.admit(request), by: caller)
         } catch {
-            audit(.refused(error.description))
+            audit(.refused(error.description, from: caller.address))
             throw .forbidden(reason: error.description, resource: error.resource)
         }
     }
@@ -110,13 +112,13 @@ extension ReplicaClient {
         _ change: AdminRequest, by sender: String, on connection: any AdminConnection,
         then completion: @escaping (AdminResponse) -> Void
     ) -> () -> Void {
-        let abandon = submit(change, ageMilliseconds: connection.inputAgeMilliseconds, then: completion)
-        if connection.hasClientDisconnected {
-            abandon()
-        } else {
-            audit(.administered(change.words, by: sender))
-            connection.onInputEnd(abandon)
+        let announce: () -> Void = prepareNotice(of: change, by: sender)
+        let abandon = submit(change, ageMilliseconds: connection.inputAgeMilliseconds) { [self] response in
+            audit(.administered(change.words, by: sender, AuditEvent.Result(response)))
+            if response == .done { announce() }
+            completion(response)
         }
+        if connection.hasClientDisconnected { abandon() } else { connection.onInputEnd(abandon) }
         return abandon
     }
 }

@@ -106,6 +106,17 @@ extension OpenAPITag {
                         "Returns each member's figures of the last hour, the elections and the changes of members.",
                     answer: "Timeline"),
                 .init(
+                    request: "GET /v1/cluster/clients", id: "getClusterClients",
+                    summary: "Returns the busiest clients of the last minute over all members.", answer: "Clients"),
+                .init(
+                    request: "GET /v1/members", id: "getMembers",
+                    summary: "Returns the members' addresses. The header Raftd-Members changes with them.",
+                    answer: "Members"),
+                .init(
+                    request: "GET /v1/members/prometheus", id: "getPrometheusTargets",
+                    summary: "Returns the members as targets for the HTTP service discovery of Prometheus.",
+                    answer: "Targets"),
+                .init(
                     request: "GET /raft/status", id: "getNodeStatus",
                     summary: "Returns this node's role, term, log indexes and members.", answer: "NodeStatus"),
             ])

@@ -24,16 +24,4 @@ extension MetricsDocument {
     }
 
     private static func nanoseconds(_ milliseconds: UInt64?) -> UInt64 { (milliseconds ?? 0) * 1_000_000 }
-
-    /// A label value: the text format escapes backslashes, quotes and line feeds.
-    private static func escaped(_ text: [UInt8]) -> String {
-        let bytes = text.flatMap { byte -> [UInt8] in
-            switch byte {
-            case UInt8(ascii: "\\"), UInt8(ascii: "\""): [UInt8(ascii: "\\"), byte]
-            case UInt8(ascii: "\n"): Array(#"\n"#.utf8)
-            default: [byte]
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
 }

@@ -31,9 +31,11 @@ extension APIRequest {
     /// The caller for a transport of MCP, whose tools write under the request's lease.
     public func leasedCaller() -> Caller {
         do {
-            return try lease().map { Caller(name: caller.name, caller.proof, caller.rules, lease: $0) } ?? caller
+            return try lease().map {
+                Caller(name: caller.name, caller.proof, caller.rules, address: caller.address, lease: $0)
+            } ?? caller
         } catch {
-            return Caller(name: caller.name, caller.proof, caller.rules, hasInvalidLease: true)
+            return Caller(name: caller.name, caller.proof, caller.rules, address: caller.address, hasInvalidLease: true)
         }
     }
 

@@ -22,15 +22,19 @@ public final class Caller: Sendable {
     public let name: String
     public let proof: Proof
     public let rules: AccessRules
+    /// The IP address that it has connected from; `nil` for the node itself and for stdin.
+    public let address: String?
     /// The `If-Lease` or `End-Lease` of an MCP request.
     public let lease: (claim: LeaseClaim, ends: Bool)?
     /// True if these headers are malformed or contradict each other. Only writes fail for that.
     public let hasInvalidLease: Bool
 
     public init(
-        name: String, _ proof: Proof, _ rules: AccessRules, lease: (claim: LeaseClaim, ends: Bool)? = nil,
+        name: String, _ proof: Proof, _ rules: AccessRules, address: String? = nil,
+        lease: (claim: LeaseClaim, ends: Bool)? = nil,
         hasInvalidLease: Bool = false
     ) {
+        self.address = address
         self.lease = lease
         self.hasInvalidLease = hasInvalidLease
         self.name = name
@@ -44,6 +48,9 @@ public final class Caller: Sendable {
     public static let anybody = Caller(name: "", .notNeeded, .everything)
     /// The operator of this node, who can read its data directory. The node's own requests are made in its name, too.
     public static let nodeOperator = Caller(name: "operator", .operatorToken, .everything)
+
+    /// The name under which its requests are counted; empty if it has shown no token.
+    public var countedName: String { if case .anonymous = proof { "" } else { name } }
 
     /// The beginning of the scope of its idempotency keys: a key of another caller is another key.
     public var keyScope: [UInt8] { proof == .notNeeded ? [] : Array("\(name) ".utf8) }

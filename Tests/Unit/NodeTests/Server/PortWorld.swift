@@ -224,6 +224,11 @@ final class StubReplica: ReplicaAccess {
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }
     func survey(_: NodeState, then _: @escaping ClusterSurvey.Completion) { preconditionFailure("nobody asks") }
     var timeline: TimelineRecorder? { nil }
+    var health: HealthMonitor? { nil }
+    func askMembers(for _: String, then completion: @escaping ([(nodeID: String, body: [UInt8]?)]) -> Void) {
+        completion([])
+    }
+    func record(_: ChangeNotice) { preconditionFailure("no node asks") }
     func addMetrics(to _: inout MetricsDocument) {}
 }
 

@@ -1,0 +1,87 @@
+import Diagnostics
+import Raft
+import Reactor
+import Replica
+import ReplicaTypes
+
+/// Finds the cluster's health status regularly, for the metrics, the timeline and the start of each problem.
+final class HealthMonitor {
+    /// The interval of the leader's surveys.
+    private static let intervalMilliseconds: UInt64 = 2_000
+    /// The other voters survey at every fifth, so that a new leader knows how old the problems are.
+    private static let followerTicks: UInt64 = 5
+    /// The longest time for which a scrape waits for a member's report.
+    private static let patienceMilliseconds: UInt64 = 2_000
+
+    private unowned let driver: ReplicaDriver
+    /// Not shared with `/v1/cluster`, whose first request must not get the result of an earlier round.
+    private let survey: ClusterSurvey
+    private var timer: Timer?
+    private var patienceTimer: Timer?
+    private var ticks: UInt64 = 0
+    private var waiting: [() -> Void] = []
+    /// The last result, the monotonic nanoseconds at which its survey began, and the term if this node led then.
+    private var last: (findings: [ClusterHealth.Finding], time: UInt64, ledTerm: Term?)?
+
+    init(of driver: ReplicaDriver) {
+        self.driver = driver
+        survey = ClusterSurvey(on: driver.loop, driver.links)
+        timer = Timer(on: driver.loop) { [unowned self] in tick() }
+        timer?.start(afterMilliseconds: Self.intervalMilliseconds, repeatingMilliseconds: Self.intervalMilliseconds)
+        patienceTimer = Timer(on: driver.loop) { [unowned self] in release() }
+    }
+
+    func close() {
+        timer.take()?.close()
+        patienceTimer.take()?.close()
+        release()
+    }
+
+    /// `nil` before the first survey has ended.
+    var findings: [ClusterHealth.Finding]? { last?.findings }
+
+    /// Empty if the last survey is too old to show that its problems have lasted, as on a learner.
+    var problemAges: ProblemAges {
+        guard let last, case let elapsed = driver.loop.nowNanoseconds - last.time,
+            elapsed / 1_000_000 < 2 * Self.followerTicks * Self.intervalMilliseconds
+        else { return ProblemAges() }
+        return ProblemAges(last.findings).advanced(bySeconds: Double(elapsed) / 1e9)
+    }
+
+    /// The timeline's evidence. Only the leader gives it, since the status of a member that is cut off is critical too.
+    var sighting: Observations.Sighting? {
+        let raft = driver.replica.raft
+        guard let last, raft.isLeader, last.ledTerm == raft.currentTerm else { return nil }
+        return Observations.Sighting(.service, isUp: last.findings.first?.severity != .critical, isExpected: true)
+    }
+
+    /// Updates ``findings``, unless that takes too long.
+    func refresh(then completion: @escaping () -> Void) {
+        guard let patienceTimer else { return completion() }
+        waiting.append(completion)
+        guard waiting.count == 1 else { return }
+        patienceTimer.start(afterMilliseconds: Self.patienceMilliseconds)
+        begin()
+    }
+
+    private func tick() {
+        ticks += 1
+        let standing = driver.replica.standing
+        let isVoter: Bool = driver.replica.raft.configuration.voters.contains { $0.number == standing.member }
+        guard isVoter, standing.withdrawal == nil, !driver.isStopping else { return }
+        if driver.replica.raft.isLeader || ticks.isMultiple(of: Self.followerTicks) { begin() }
+    }
+
+    private func begin() {
+        survey.answer(driver.nodeState(clientAddress: nil)) { [weak self] health, _ in
+            guard let self else { return }
+            last = (health.findings, survey.begunAt, health.ledTerm)
+            release()
+        }
+    }
+
+    private func release() {
+        patienceTimer?.stop()
+        for completion in exchange(&waiting, with: []) { completion() }
+    }
+}

@@ -1,0 +1,175 @@
+import Bytes
+public import HTTP
+
+/// Counts the requests of each client of one node: in the last minute, and by token since the start.
+/// docs/internals/health.md#clients has the design.
+public final class ClientTraffic {
+    /// A token, or else an address; neither for the sum of those beyond a limit.
+    struct Client: Hashable {
+        var token: String?
+        var address: String?
+    }
+
+    public enum Result {
+        case served
+        /// The client is at fault.
+        case rejected
+        case failed
+
+        /// An absent resource and a false condition are ordinary results.
+        public init(_ status: HTTPStatus) {
+            self =
+                switch status.code {
+                case ..<400, 404, 409, 412: .served
+                case ..<500: .rejected
+                default: .failed
+                }
+        }
+    }
+
+    struct Counts {
+        var requests: UInt64 = 0
+        var rejections: UInt64 = 0
+        var failures: UInt64 = 0
+        var nanoseconds: UInt64 = 0
+
+        mutating func add(_ other: Counts) {
+            requests += other.requests
+            rejections += other.rejections
+            failures += other.failures
+            nanoseconds += other.nanoseconds
+        }
+    }
+
+    /// The counts of one client since the last collection.
+    public final class Account {
+        let client: Client
+        /// By ``RouteKind``.
+        fileprivate var counts = [Counts](repeating: Counts(), count: RouteKind.allCases.count)
+        /// False once it was dropped for being idle.
+        fileprivate var isListed = true
+        fileprivate var lastUse: UInt64
+
+        fileprivate init(_ client: Client, lastUse: UInt64) {
+            self.client = client
+            self.lastUse = lastUse
+        }
+
+        public var token: String? { client.token }
+    }
+
+    struct Entry {
+        let client: Client
+        let kind: RouteKind
+        let counts: Counts
+    }
+
+    /// The interval at which ``rotate(now:)`` must be called.
+    public static let intervalMilliseconds: UInt64 = 5_000
+    private static let windowIntervals = 12
+    /// Further addresses share one account.
+    private static let maximumAccounts = 10_000
+    /// Further tokens share the label ``otherTokens``.
+    private static let maximumLabels = 100
+    static let otherTokens = "(other)"
+    /// The time after which an idle token's series end, and free their label.
+    private static let labelNanoseconds: UInt64 = 3_600_000_000_000
+
+    private var accounts: [Client: Account] = [:]
+    /// The oldest first; the last is open. Times are monotonic nanoseconds.
+    private var intervals: [(start: UInt64, entries: [Entry])]
+    /// By label, and then by ``RouteKind``.
+    private var totals: [String: (counts: [Counts], lastUse: UInt64)] = [:]
+
+    public init(now: UInt64) { intervals = [(now, [])] }
+
+    /// Counts a request that has ended.
+    /// - Parameter token: its name; empty without one.
+    public func count(
+        _ result: Result, _ kind: RouteKind, nanoseconds: UInt64, token: String, from origin: ClientOrigin
+    ) {
+        let account: Account = account(token: token, origin)
+        account.counts[kind.rawValue].add(
+            Counts(
+                requests: 1, rejections: result == .rejected ? 1 : 0, failures: result == .failed ? 1 : 0,
+                nanoseconds: nanoseconds))
+    }
+
+    private func account(token: String, _ origin: ClientOrigin) -> Account {
+        if let known = origin.account, known.isListed, known.client.token ?? "" == token { return known }
+        var client: Client = token.isEmpty ? Client(address: origin.address) : Client(token: token)
+        if token.isEmpty, accounts.count >= Self.maximumAccounts, accounts[client] == nil { client = Client() }
+        let account: Account = accounts[client] ?? Account(client, lastUse: intervals[0].start)
+        accounts[client] = account
+        origin.account = account
+        return account
+    }
+
+    /// Begins the next interval, and forgets the oldest.
+    public func rotate(now: UInt64) {
+        collect(now: now)
+        intervals = intervals.suffix(Self.windowIntervals - 1) + [(now, [])]
+        for account in accounts.values.filter({ $0.lastUse < intervals[0].start }) {
+            account.isListed = false
+            accounts[account.client] = nil
+        }
+        totals = totals.filter { now - $0.value.lastUse < Self.labelNanoseconds }
+    }
+
+    /// The counts of the last minute, and the time that they cover.
+    func recent(now: UInt64) -> (entries: [Entry], nanoseconds: UInt64) {
+        collect(now: now)
+        return (intervals.flatMap(\.entries), now - intervals[0].start)
+    }
+
+    /// The counts since the start, sorted by label and kind.
+    func series(now: UInt64) -> [(label: String, kind: RouteKind, counts: Counts)] {
+        collect(now: now)
+        return totals.sorted { $0.key < $1.key }.flatMap { label, total in
+            zip(RouteKind.allCases, total.counts).filter { $1.requests > 0 }.map { (label, $0, $1) }
+        }
+    }
+
+    /// Moves the accounts' counts to the open interval and the totals.
+    private func collect(now: UInt64) {
+        for account in accounts.values {
+            for kind in RouteKind.allCases where account.counts[kind.rawValue].requests > 0 {
+                let counts: Counts = exchange(&account.counts[kind.rawValue], with: Counts())
+                account.lastUse = now
+                intervals[intervals.count - 1].entries.append(Entry(client: account.client, kind: kind, counts: counts))
+                addToTotals(counts, kind, token: account.token ?? "", now: now)
+            }
+        }
+    }
+
+    private func addToTotals(_ counts: Counts, _ kind: RouteKind, token: String, now: UInt64) {
+        let hasLabel: Bool = token.isEmpty || totals[token] != nil || totals.count < Self.maximumLabels
+        let label: String = hasLabel ? token : Self.otherTokens
+        if totals[label] == nil { totals[label] = (RouteKind.allCases.map { _ in Counts() }, now) }
+        totals[label]?.counts[kind.rawValue].add(counts)
+        totals[label]?.lastUse = now
+    }
+}
+
+extension MetricsDocument {
+    /// - Parameter now: monotonic nanoseconds.
+    public mutating func addClients(_ traffic: ClientTraffic, now: UInt64) {
+        let series: [(labels: String, counts: ClientTraffic.Counts)] = traffic.series(now: now).map {
+            ("token=\"\(Self.escaped(Array($0.label.utf8)))\",route=\"\($0.kind.name)\"", $0.counts)
+        }
+        add(
+            "raftd_client_requests_total", "counter",
+            "Requests on the client port by token and kind of route. Beyond 100 tokens, the label is (other).",
+            series: series.map { ($0.labels, $0.counts.requests) })
+        let errors: [(labels: String, value: UInt64)] = series.flatMap { labels, counts in
+            [("\(labels),class=\"4xx\"", counts.rejections), ("\(labels),class=\"5xx\"", counts.failures)]
+        }
+        add(
+            "raftd_client_errors_total", "counter",
+            "Those that failed, also by class: 5xx, or 4xx without 404, 409 and 412.", series: errors)
+        add(
+            "raftd_client_request_seconds_total", "counter",
+            "Their time, without streams, long polls and heap transfers.",
+            times: series.map { ($0.labels, $0.counts.nanoseconds) })
+    }
+}
