@@ -13,11 +13,11 @@ scrape_configs:
   - job_name: raftd
     scheme: https
     tls_config: {ca_file: ca.pem}
-    authorization: {credentials_file: prometheus.token}
+    authorization: {type: Bearer, credentials_file: prometheus.token}
     # Any member lists all members, also those that are down. While none responds, Prometheus keeps the last list.
     http_sd_configs:
       # A DNS name of the members, or a proxy in front of them. The nodes need the name in "allowed-hosts".
       - url: https://raftd.example:8001/v1/members/prometheus # here
         refresh_interval: 30s
         tls_config: {ca_file: ca.pem}
-        authorization: {credentials_file: prometheus.token}
+        authorization: {type: Bearer, credentials_file: prometheus.token}
