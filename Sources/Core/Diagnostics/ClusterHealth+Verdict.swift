@@ -36,6 +36,8 @@ extension ClusterHealth {
         return findings
     }
 
+    public var faultTolerance: Int { redundancy.faultTolerance }
+
     /// The term, if the node that has asked was the leader.
     public var ledTerm: Term? { node.status.role == .leader ? node.status.term : nil }
 

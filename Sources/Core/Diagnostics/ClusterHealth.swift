@@ -112,6 +112,9 @@ public struct ClusterHealth {
         if isMember, leaderID == nil, !node.status.reason.isEmpty {
             found.append(.unready(node.status.nodeID, reason: node.status.reason))
         }
+        if let leaderID, leader == nil, let obstacle = node.status.commitObstacle {
+            found.append(.unconfirmed(leaderID, reason: obstacle))
+        }
         for trouble in reports.flatMap(\.troubles) + brokenLinks.map(Trouble.broken) where !found.contains(trouble) {
             found.append(trouble)
         }

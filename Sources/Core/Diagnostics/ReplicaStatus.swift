@@ -28,6 +28,8 @@ public struct ReplicaStatus: Sendable {
     public let reason: String
     /// True if its clients' requests have been failing for some seconds, although it may know a leader.
     public var isFailing = false
+    /// The reason why nothing commits, which a follower has from the heartbeats of its leader.
+    public var commitObstacle: String?
     /// The time for which it has known no leader, in milliseconds; 0 while it knows one.
     public var leaderlessMilliseconds: UInt64 = 0
     public var peers: [PeerStatus] = []

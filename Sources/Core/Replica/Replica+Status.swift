@@ -78,6 +78,7 @@ extension Replica {
             confirmation.obstruction(leader: raft.leader, now: now) != nil
             || !raft.isLeader
                 && now.milliseconds(since: freshness.awaited?.since ?? now) >= 2 * settings.requestTimeoutMilliseconds
+        status.commitObstacle = confirmation.obstacle
         status.peers = peerStatuses(configuration, now: now)
         status.backlogBytes = raft.uncommittedBytes
         status.leaderPriority = settings.placement.priority

@@ -20,8 +20,8 @@ final class HealthMonitor {
     private var patienceTimer: Timer?
     private var ticks: UInt64 = 0
     private var waiting: [() -> Void] = []
-    /// The last result, the monotonic nanoseconds at which its survey began, and the term if this node led then.
-    private var last: (findings: [ClusterHealth.Finding], time: UInt64, ledTerm: Term?)?
+    /// The last result and its findings, and the monotonic nanoseconds at which its survey began.
+    private var last: (health: ClusterHealth, findings: [ClusterHealth.Finding], time: UInt64)?
 
     init(of driver: ReplicaDriver) {
         self.driver = driver
@@ -38,7 +38,7 @@ final class HealthMonitor {
     }
 
     /// `nil` before the first survey has ended.
-    var findings: [ClusterHealth.Finding]? { last?.findings }
+    var latest: ClusterHealth? { last?.health }
 
     /// Empty if the last survey is too old to show that its problems have lasted, as on a learner.
     var problemAges: ProblemAges {
@@ -51,11 +51,11 @@ final class HealthMonitor {
     /// The timeline's evidence. Only the leader gives it, since the status of a member that is cut off is critical too.
     var sighting: Observations.Sighting? {
         let raft = driver.replica.raft
-        guard let last, raft.isLeader, last.ledTerm == raft.currentTerm else { return nil }
+        guard let last, raft.isLeader, last.health.ledTerm == raft.currentTerm else { return nil }
         return Observations.Sighting(.service, isUp: last.findings.first?.severity != .critical, isExpected: true)
     }
 
-    /// Updates ``findings``, unless that takes too long.
+    /// Updates ``latest``, unless that takes too long.
     func refresh(then completion: @escaping () -> Void) {
         guard let patienceTimer else { return completion() }
         waiting.append(completion)
@@ -75,7 +75,7 @@ final class HealthMonitor {
     private func begin() {
         survey.answer(driver.nodeState(clientAddress: nil)) { [weak self] health, _ in
             guard let self else { return }
-            last = (health.findings, survey.begunAt, health.ledTerm)
+            last = (health, health.findings, survey.begunAt)
             release()
         }
     }

@@ -15,7 +15,7 @@ extension ReplicaDriver {
             "raftd_build_info", "gauge", "Always 1; the label has the version.", 1,
             labels: "version=\"\(Version.current)\"")
         document.add("raftd_check_ok", "1 while this check of /readyz passes.", by: "check", node.passedChecks)
-        if let findings = health?.findings { document.addHealth(findings) }
+        if let latest = health?.latest { document.addHealth(latest) }
         addConsensus(node.status, to: &document)
         addLinks(node.status, to: &document)
         addStorage(node.figures, to: &document)

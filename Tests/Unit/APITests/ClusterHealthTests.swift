@@ -30,6 +30,7 @@ import Testing
         var leaderless: [String] = []
         /// Nil for a leader of 0.5.
         var redundancy: Redundancy?
+        var commitObstacle: String?
         var problemAges = ProblemAges()
         var tlsFailures: [String: String] = [:]
     }
@@ -59,6 +60,7 @@ import Testing
             status.peers[place].isLeaderless = seen.leaderless.contains(status.peers[place].name)
         }
         status.redundancy = seen.redundancy
+        status.commitObstacle = seen.commitObstacle
         var figures = NodeFigures()
         figures.troubles = seen.troubles
         figures.problemAges = seen.problemAges
@@ -91,6 +93,14 @@ import Testing
             verdict.hasPrefix("DEGRADED for 5 min: n3 is running, but the TLS connections from n1 to it fail: the c"))
         #expect(
             try document(Self.leader, [follower, Seen()])["verdict"]?.string?.hasPrefix("DEGRADED for 5 min") == true)
+    }
+
+    @Test func aFollowerThatReachesNobodyLearnsOfAnOutageFromTheHeartbeats() throws {
+        var own = Seen(leader: "n2")
+        #expect(try document(own, [nil, nil])["status"] != "critical")
+        own.commitObstacle = "the disk of n3 is full"
+        let verdict = try #require(try document(own, [nil, nil])["verdict"]?.string)
+        #expect(verdict.hasPrefix("CRITICAL: n2 is the leader, but its entries are not acknowledged: the disk of n3"))
     }
 
     @Test func aMajorityThatFailsInTLSIsNotAdvisedToRestart() throws {
