@@ -35,6 +35,7 @@ static const unsigned char page[] = {
 #embed "scripts/checkpoints.js" suffix(,)
 #embed "scripts/thread-logs.js" suffix(,)
 #embed "scripts/views/cluster.js" suffix(,)
+#embed "scripts/views/clients.js" suffix(,)
 #embed "scripts/views/events.js" suffix(,)
 #embed "scripts/views/keys.js" suffix(,)
 #embed "scripts/views/sessions.js" suffix(,)

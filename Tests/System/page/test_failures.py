@@ -63,6 +63,18 @@ def test_outages_have_their_durations_and_shades(world: World) -> None:
     expect(plot).to_have_attribute("aria-valuetext", "No fault tolerance for 12 s, 22:13:15, total 60")
 
 
+def test_an_outage_covers_the_loss_of_fault_tolerance(world: World) -> None:
+    periods = [period("no_fault_tolerance", 10, None), period("outage", 15, None)]
+    page = open_with(world, timeline({"a": samples(SECONDS)}) | additions(SECONDS, *periods))
+    legend = ["Outage for 1 min 25 s, ongoing", "No fault tolerance for 1 min 30 s, ongoing"]
+    expect(page.locator(".periods li")).to_have_text(legend)
+    assert shades(page) == [("no_fault_tolerance", 10, 100), ("outage", 15, 100)]
+    plot = page.get_by_role("slider").first
+    for key in ("Home", "PageUp"):
+        plot.press(key)
+    expect(plot).to_have_attribute("aria-valuetext", f"{legend[0]}, 22:14:00, total 60")
+
+
 def test_a_response_replaces_the_observations_that_it_covers(world: World) -> None:
     marks = [mark(5, "stopped", "a"), mark(39, "failed", "b"), mark(55, "failed", "c")]
     periods = [period("no_leader", 5, 8), period("no_fault_tolerance", 39, None), period("no_leader", 55, None)]
@@ -137,9 +149,10 @@ def test_each_member_shows_its_health(world: World) -> None:
     report["leader_id"] = "n1"
     report["members"] = [usual | fields | {"node_id": name} for name, (fields, _) in members.items()]
     report["troubles"] = [
-        {"status": "critical", "message": "two nodes are running as n3.", "cure": ""},
+        {"status": "critical", "members": ["n3"], "message": "two nodes are running as n3.", "cure": ""},
         {
             "status": "degraded",
+            "members": ["n2.b"],
             "message": "n2.b reaches other members, but not the leader n1, so it fails.",
             "cure": "",
         },

@@ -2,7 +2,7 @@
 
 const LISTED_MARKS = 12;
 /** In order of precedence. */
-const PERIOD_NAMES = { no_leader: "No leader", no_fault_tolerance: "No fault tolerance" };
+const PERIOD_NAMES = { no_leader: "No leader", outage: "Outage", no_fault_tolerance: "No fault tolerance" };
 
 const symbolOf = ({ kind }) => ({ failed: "✕", stopped: "▽", elected: "◆", started: "○", returned: "○" })[kind] ?? "■";
 const isOutage = ({ kind }) => kind === "failed" || kind === "stopped";
@@ -97,5 +97,6 @@ function annotationAt(time, { start, end, interval, marks, periods }) {
   const mark = nearest(marks, time, Math.max(interval / 2, (end - start) / 100));
   if (mark) return `${symbolOf(mark)} ${visible(mark.member)} ${mark.kind}`;
   const current = periods.filter((period) => period.start <= time && time <= period.end);
-  return current.length > 0 && periodText([current.find(({ kind }) => kind === "no_leader") ?? current[0]]);
+  const worst = Object.keys(PERIOD_NAMES).map((kind) => current.find((period) => period.kind === kind)).find(Boolean);
+  return worst !== undefined && periodText([worst]);
 }

@@ -3,6 +3,7 @@
 const SECONDS_BETWEEN_POLLS = 2;
 const SECONDS_BETWEEN_REFRESHES = 2;
 const SECONDS_BETWEEN_TIMELINE_READS = 5;
+const SECONDS_BETWEEN_CLIENT_READS = 5;
 /** The longest time between two reads of a lease's timer, or of a listing that no event reports. */
 const SECONDS_BETWEEN_SLOW_READS = 10;
 const ROWS = 100;

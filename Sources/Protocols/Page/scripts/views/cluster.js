@@ -3,6 +3,7 @@
 function cluster() {
   const [above, below] = [el("div", {}, el("div", {})), el("div", {}, el("div", {}))];
   const charts = new Charts();
+  const clients = busiestClients();
   const limited = () => el("p", { class: "note neutral" },
     "Cluster health requires a token created with ", el("code", {}, "--read metrics"),
     ". The other tabs show the data that you may read.");
@@ -22,11 +23,13 @@ function cluster() {
     const summary = report ? [members(report, expanded, toggleDetails), lastBackup(report)] : isLimited && limited();
     update(above.firstChild, el("div", {}, summary));
     update(below.firstChild, el("div", {}, report && events(report, showsAll, toggleEvents)));
-    charts.element.hidden = !report;
-    if (report && reach !== "nothing") charts.refresh();
+    for (const part of [charts, clients]) {
+      part.element.hidden = !report;
+      if (report && reach !== "nothing") part.refresh();
+    }
   };
   tick();
-  return { tab: "cluster", elements: [above, charts.element, below], tick };
+  return { tab: "cluster", elements: [above, charts.element, clients.element, below], tick };
 }
 
 function members(report, expanded, toggle) {
@@ -57,13 +60,8 @@ function healthOf({ node_id: name, role, promoting, silent_for: silence }, { tro
   if (role === "removed") return "";
   if (role === "starting" || promoting) return state("warn", "▲ not ready");
   if (leader === null) return state("bad", "▲ no leader");
-  const worst = troubles.find(({ message }) => isAbout(name, message));
+  const worst = troubles.find(({ members }) => members?.includes(name));
   return worst ? state(worst.status === "critical" ? "bad" : "warn", `▲ ${worst.status}`) : state("good", "✓ healthy");
-}
-
-/** Problems name their members only in their messages. They name the leader as such when the problem is another's. */
-function isAbout(name, message) {
-  return message.replaceAll(`the leader ${name}`, "").split(/[,.:;]?(?:\s|$)/).includes(name);
 }
 
 /** `committed` is the cluster's commit index. */
