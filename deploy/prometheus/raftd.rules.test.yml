@@ -19,35 +19,26 @@ tests:
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x99 stale 1x498 stale _ 0x5 1x832'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x599 1x3 stale _ 0x834'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x603 1x3 stale _ 0x830'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd", instance="node1"}', values: '1x99 stale 1x498 stale _ 0x7 1x830'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd", instance="node2"}', values: '0x601 1x1 stale _ 0x834'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd", instance="node3"}', values: '0x605 1x1 stale _ 0x830'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node1"}', values: '1x99 stale 1x498 stale _ 0x7 1x830'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node2"}', values: '0x601 1x1 stale _ 0x834'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node3"}', values: '0x605 1x1 stale _ 0x830'}
       - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x99 stale 3x498 stale _ 3x838'}
       - {series: 'raftd_raft_members{job="raftd", instance="node2", kind="voter"}', values: '3x603 stale _ 3x834'}
       - {series: 'raftd_raft_members{job="raftd", instance="node3", kind="voter"}', values: '3x607 stale _ 3x830'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node1", peer="node2"}', values: '1x99 stale 1x498 stale _x7 1x832'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node1", peer="node3"}', values: '1x99 stale 1x498 stale _x7 0x1 1x830'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node2", peer="node1"}', values: '_x600 0x1 1x1 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node2", peer="node3"}', values: '_x600 1x3 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node3", peer="node1"}', values: '_x604 1x3 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node3", peer="node2"}', values: '_x604 0x1 1x1 stale'}
-      - {series: 'raftd_peer_lag_entries{job="raftd", instance="node1", peer="node2"}', values: '40x99 stale 40x498 stale _x7 40x832'}
-      - {series: 'raftd_peer_lag_entries{job="raftd", instance="node1", peer="node3"}', values: '40x99 stale 40x498 stale _x7 90000x4 40x827'}
       - {series: 'raftd_raft_leader_changes_total{job="raftd", instance="node1"}', values: '7x99 stale 7x498 stale _ 1x1 2x3 3x832'}
       - {series: 'raftd_raft_leader_changes_total{job="raftd", instance="node2"}', values: '7x599 8x3 stale _ 1x1 2x832'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="leader"}', values: '1x99 stale 1x498 stale _ 0 1x837'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="disk"}', values: '1x99 stale 1x498 stale _ 1x838'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="replica-hash"}', values: '1x99 stale 1x498 stale _ 1x838'}
-      - {series: 'raftd_state_differs{job="raftd", instance="node1"}', values: '0x1440'}
-      - {series: 'raftd_state_size_bytes{job="raftd", instance="node1"}', values: '1000000+400x1440'}
-      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node1"}', values: '0x1440'}
-      - {series: 'raftd_state_limit_bytes{job="raftd", instance="node1"}', values: '2000000x1440'}
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node1", le="0.1"}', values: '0+600x199 120000+0x2 120600+600x1237'}
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node1", le="0.25"}', values: '0+600x1440'}
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node1", le="+Inf"}', values: '0+600x1440'}
-      - {series: 'raftd_http_responses_total{job="raftd", instance="node1", class="2xx"}', values: '0+60000x1440'}
-      - {series: 'raftd_http_responses_total{job="raftd", instance="node1", class="5xx"}', values: '0x299 0+120x1140'}
       - {series: 'raftd_certificate_expiry_timestamp_seconds{job="raftd", instance="node1", port="client"}', values: '8640000x1440'}
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '0x99 stale 0x98 1x2 0x396 stale _ 2 0 1x1 0x1 1x1 0x830'}
+      - {series: 'raftd_health_status{job="raftd", instance="node2"}', values: '0x599 2 1 0x1 stale _ 2 0 1x1 0x830'}
+      - {series: 'raftd_health_status{job="raftd", instance="node3"}', values: '0x599 2 1 0x1 2 1 0x1 stale _ 2 0x829'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="disk_slow", severity="degraded", member="node1"}', values: '_x200 1x2 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node2", kind="no_leader", severity="critical"}', values: '_x600 1 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node2", kind="unreachable", severity="degraded", member="node1"}', values: '_x601 1 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="no_leader", severity="critical"}', values: '_x604 1 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="unreachable", severity="degraded", member="node2"}', values: '_x605 1 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="unreachable", severity="degraded", member="node3"}', values: '_x608 1x1 stale'}
+      - {series: 'raftd_client_requests_total{job="raftd", instance="node1", route="keys"}', values: '0+60000x1440'}
+      - {series: 'raftd_client_errors_total{job="raftd", instance="node1", route="keys", class="5xx"}', values: '0x299 0+120x1140'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1d])', eval_time: 1d, exp_samples: []}
 
@@ -58,12 +49,15 @@ tests:
       - {series: 'up{job="raftd-one", instance="node1"}', values: '1x60'}
       - {series: 'raftd_raft_has_leader{job="raftd-one", instance="node1"}', values: '1x60'}
       - {series: 'raftd_raft_is_leader{job="raftd-one", instance="node1"}', values: '1x60'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd-one", instance="node1"}', values: '0x60'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd-one", instance="node1"}', values: '0x60'}
       - {series: 'raftd_raft_members{job="raftd-one", instance="node1", kind="voter"}', values: '1x60'}
       - {series: 'raftd_raft_members{job="raftd-one", instance="node1", kind="learner"}', values: '3x60'}
       - {series: 'raftd_raft_is_leader{job="raftd-two", instance="node1"}', values: '1x60'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd-two", instance="node1"}', values: '0x60'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd-two", instance="node1"}', values: '0x60'}
       - {series: 'raftd_raft_members{job="raftd-two", instance="node1", kind="voter"}', values: '2x60'}
+      - {series: 'raftd_raft_has_leader{job="raftd-two", instance="node1"}', values: '1x60'}
+      - {series: 'raftd_health_status{job="raftd-one", instance="node1"}', values: '0x60'}
+      - {series: 'raftd_health_status{job="raftd-two", instance="node1"}', values: '0x60'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[1h])', eval_time: 1h, exp_samples: []}
 
@@ -83,24 +77,29 @@ tests:
       - {series: 'raftd_raft_has_leader{job="raftd-other", instance="node1"}', values: '1x40'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x11 stale 0x6 stale'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x13 1x5 0x9 stale'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd", instance="node1"}', values: '1x9 0x1 stale 0x6 stale'}
-      - {series: 'raftd_raft_fault_tolerance{job="raftd", instance="node2"}', values: '0x29 stale'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node1"}', values: '1x9 0x1 stale 0x6 stale'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node2"}', values: '0x29 stale'}
       - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x11 stale 3x6 stale'}
       - {series: 'raftd_raft_members{job="raftd", instance="node2", kind="voter"}', values: '3x29 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node1", peer="node2"}', values: '1x11 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node1", peer="node3"}', values: '1x9 0x1 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node2", peer="node1"}', values: '_x14 1x5 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node2", peer="node3"}', values: '_x14 0x5 stale'}
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '0x9 1x1 stale 1x6 stale'}
+      - {series: 'raftd_health_status{job="raftd", instance="node2"}', values: '0x9 1x1 2 1x6 2x9 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="unreachable", severity="degraded", member="node3"}', values: '_x10 1x1 stale 1x6 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node2", kind="unreachable", severity="degraded", member="node3"}', values: '_x10 1x1 stale 1x6 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node2", kind="no_leader", severity="critical"}', values: '_x12 1 stale _x6 1x9 stale'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[40m]))'
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{job="raftd", alertname="RaftdNoLeader"}', value: 1}
     alert_rule_test:
       - eval_time: 15m
         alertname: RaftdMemberSilent
         exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, peer: node3}
+          - exp_labels: {severity: warning, job: raftd, member: node3}
             exp_annotations:
               summary: 'node3 is unreachable from the leader of raftd'
-              cure: 'Restart it; if its disk is lost, run raftctl replace node3'
+              cure: 'Restart it; if its disk is lost, run raftctl replace node3. If it is running, raftctl status names the cause'
       - eval_time: 15m
         alertname: RaftdNextLossStopsWrites
         exp_alerts:
@@ -128,151 +127,418 @@ tests:
       - {eval_time: 25m, alertname: RaftdNextLossStopsWrites, exp_alerts: []}
       - {eval_time: 40m, alertname: RaftdNoLeader, exp_alerts: *no_leader}
 
-  # The state of node2 of the first cluster is wrong from minute 10 on. It is stopped at 30 to be replaced, and the others still know that
-  # states differ. In the second cluster no majority agrees.
-  - name: states differ
+  # node3 finds each cluster critical. In "a" it is cut off, in "b" the leader cannot be scraped either, and in "c" the leader exports no
+  # status. In "d" it has lost its disk, and leads a cluster of its own.
+  - name: a node that is apart pages nobody
     interval: 1m
     input_series:
-      - {series: 'raftd_state_differs{job="raftd-a", instance="node1"}', values: '0x9 1x90'}
-      - {series: 'raftd_check_ok{job="raftd-a", instance="node1", check="replica-hash"}', values: '1x100'}
-      - {series: 'raftd_check_ok{job="raftd-a", instance="node2", check="replica-hash"}', values: '1x9 0x19 stale'}
-      - {series: 'raftd_state_differs{job="raftd-b", instance="node1"}', values: '0x9 1x90'}
-      - {series: 'raftd_state_differs{job="raftd-b", instance="node2"}', values: '0x9 1x90'}
-      - {series: 'raftd_check_ok{job="raftd-b", instance="node1", check="replica-hash"}', values: '1x100'}
+      - &up {series: 'up{job="raftd", instance="node1"}', values: '1x100'}
+      - {series: 'raftd_health_status{job="raftd-a", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-a", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-a", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_members{job="raftd-a", instance="node1", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_status{job="raftd-a", instance="node3"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-a", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-a", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd-a", instance="node3", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_problem{job="raftd-a", instance="node3", kind="no_leader", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd-a", instance="node3", kind="not_ready", severity="critical", member="node3"}', values: '1x30'}
+      - {series: 'raftd_health_status{job="raftd-b", instance="node2"}', values: '1x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-b", instance="node2"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-b", instance="node2"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd-b", instance="node2", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_status{job="raftd-b", instance="node3"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-b", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-b", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd-b", instance="node3", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_problem{job="raftd-b", instance="node3", kind="no_leader", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd-b", instance="node3", kind="not_ready", severity="critical", member="node3"}', values: '1x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-c", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-c", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_members{job="raftd-c", instance="node1", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_status{job="raftd-c", instance="node3"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-c", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-c", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd-c", instance="node3", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_problem{job="raftd-c", instance="node3", kind="no_leader", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd-c", instance="node3", kind="not_ready", severity="critical", member="node3"}', values: '1x30'}
+      - {series: 'raftd_health_status{job="raftd-d", instance="node2"}', values: '1x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-d", instance="node2"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-d", instance="node2"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd-d", instance="node2", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_status{job="raftd-d", instance="node3"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-d", instance="node3"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-d", instance="node3"}', values: '1x30'}
+      - {series: 'raftd_raft_members{job="raftd-d", instance="node3", kind="voter"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd-d", instance="node3", kind="suspended", severity="critical", member="node3"}', values: '1x30'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[30m]))'
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a missing leader pages once, whatever follows from it
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'raftd_health_status{job="raftd", instance="node3"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x30'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node3", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="no_leader", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="not_ready", severity="critical", member="node3"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="contents_lost", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="no_space", severity="critical"}', values: '1x30'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[30m]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{job="raftd", alertname="RaftdNoLeader"}', value: 1}
+
+  # From minute 10 to 39 all disks are full, and all writes fail.
+  - name: a write outage pages once
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '0x9 2x29 0x20'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node1"}', values: '1x60'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x60'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x60'}
+      - {series: 'raftd_health_fault_tolerance{job="raftd", instance="node1"}', values: '1x9 0x29 1x20'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="no_space", severity="critical"}', values: '_x10 1x29 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="not_acknowledged", severity="critical", member="node1"}', values: '_x10 1x29 stale'}
+      - {series: 'raftd_client_requests_total{job="raftd", instance="node1", route="keys"}', values: '0+6000x60'}
+      - {series: 'raftd_client_errors_total{job="raftd", instance="node1", route="keys", class="5xx"}', values: '0x9 6000+6000x29 180000x20'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{alertstate="firing"}[60m]))'
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{job="raftd", alertname="RaftdNoSpace"}', value: 1}
     alert_rule_test:
-      - {eval_time: 11m, alertname: RaftdStatesDiffer, exp_alerts: []}
+      - {eval_time: 11m, alertname: RaftdNoSpace, exp_alerts: []}
       - eval_time: 12m
-        alertname: RaftdStatesDiffer
-        exp_alerts: &states_differ
-          - exp_labels: {severity: critical, job: raftd-b}
-            exp_annotations:
-              summary: 'The states of the members of raftd-b have diverged, and no majority agrees on one'
-              cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
-      - {eval_time: 90m, alertname: RaftdStatesDiffer, exp_alerts: *states_differ}
-      - {eval_time: 14m, alertname: RaftdCheckFails, exp_alerts: []}
-      - eval_time: 15m
-        alertname: RaftdCheckFails
+        alertname: RaftdNoSpace
         exp_alerts:
-          - exp_labels: {severity: warning, job: raftd-a, instance: node2, check: replica-hash}
+          - exp_labels: {severity: critical, job: raftd}
             exp_annotations:
-              summary: 'The check "replica-hash" of node2 is failing: see its /readyz for the reason'
-              cure: 'Stop it, move its data directory away, run raftctl replace node2, and start it again'
+              summary: 'No majority of raftd has disk space: writes are rejected'
+              cure: 'Free up disk space; writes resume automatically. For a quota, see docs/operations/runbook.md, "Full disk"'
+      - {eval_time: 40m, alertname: RaftdNoSpace, exp_alerts: []}
 
-  - name: a full disk, and a slow one
+  # Contents are lost from the start. From minute 10 on there is a second problem, of a kind that the rules do not know.
+  - name: every critical problem pages
     interval: 1m
     input_series:
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="leader"}', values: '0x30'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="membership"}', values: '0x30'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="disk"}', values: '1x9 0x20'}
-      - {series: 'raftd_check_ok{job="raftd", instance="node1", check="compaction"}', values: '1x9 0x20'}
-      # 100 MiB less a minute, from 700 MiB on.
-      - {series: 'raftd_disk_free_bytes{job="raftd", instance="node1"}', values: '734003200-104857600x7 0x23'}
-      # node2 has a file system without a fixed number of inodes.
-      - {series: 'raftd_disk_free_inodes{job="raftd", instance="node1"}', values: '10000-1000x9 1000x20'}
-      - {series: 'raftd_disk_inodes{job="raftd", instance="node1"}', values: '65536x30'}
-      - {series: 'raftd_disk_free_inodes{job="raftd", instance="node2"}', values: '0x30'}
-      - {series: 'raftd_disk_inodes{job="raftd", instance="node2"}', values: '0x30'}
-      # Of 100 syncs a minute, two take between 100 and 250 ms from the beginning.
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node2", le="0.1"}', values: '0+98x30'}
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node2", le="0.25"}', values: '0+100x30'}
-      - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node2", le="+Inf"}', values: '0+100x30'}
+      - *up
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="contents_lost", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="archive_lost", severity="critical"}', values: '1x30'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="other", severity="critical"}', values: '_x10 1x20'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[30m]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{job="raftd", alertname="RaftdContentsLost"}', value: 1}
+          - {labels: '{job="raftd", alertname="RaftdCritical"}', value: 1}
     alert_rule_test:
-      - {eval_time: 14m, alertname: RaftdCheckFails, exp_alerts: []}
-      - eval_time: 15m
-        alertname: RaftdCheckFails
+      - {eval_time: 1m, alertname: RaftdContentsLost, exp_alerts: []}
+      - eval_time: 2m
+        alertname: RaftdContentsLost
         exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1, check: compaction}
+          - exp_labels: {severity: critical, job: raftd}
             exp_annotations:
-              summary: 'The check "compaction" of node1 is failing: see its /readyz for the reason'
-              cure: 'Free up disk space: the log grows until a snapshot can be written'
-          - exp_labels: {severity: warning, job: raftd, instance: node1, check: disk}
-            exp_annotations:
-              summary: 'The check "disk" of node1 is failing: see its /readyz for the reason'
-              cure: 'Free up disk space; writes resume automatically'
-      - {eval_time: 5m, alertname: RaftdDiskFills, exp_alerts: []}
-      - eval_time: 6m
-        alertname: RaftdDiskFills
+              summary: 'Contents of heaps of raftd are on no reachable member'
+              cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
+      - {eval_time: 12m, alertname: RaftdCritical, exp_alerts: []}
+      - eval_time: 13m
+        alertname: RaftdCritical
         exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1}
+          - exp_labels: {severity: critical, job: raftd}
             exp_annotations:
-              summary: 'The disk of node1 has only 100MiB left'
-              cure: 'Free up disk space before the node stops accepting writes'
-      - {eval_time: 4m, alertname: RaftdInodesLow, exp_alerts: []}
-      - eval_time: 5m
-        alertname: RaftdInodesLow
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1}
-            exp_annotations:
-              summary: 'The disk of node1 has only 5000 inodes left'
-              cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
-      - {eval_time: 10m, alertname: RaftdDiskSlow, exp_alerts: []}
-      - eval_time: 11m
-        alertname: RaftdDiskSlow
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node2}
-            exp_annotations:
-              summary: 'The disk of node2 is slow: p99 fsync latency is 175ms'
-              cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
+              summary: 'The health status of raftd is critical'
+              cure: 'Run raftctl status for the cause and its remedy'
 
-  # The state of the first cluster grows by 1 % a minute from 50 %. From minute 50 on most writes are refused with 507. In the second cluster
-  # a tenth of the requests fails from minute 10 on; in the third all, which are those of a load balancer.
-  - name: a state that fills up, and requests that fail
+  # No state lasts longer than a minute: no leader, one without space, and a new one that has not noticed yet.
+  - name: an outage that keeps changing
     interval: 1m
     input_series:
-      - {series: 'raftd_state_size_bytes{job="raftd-a", instance="node1"}', values: '50+1x50 100x50'}
-      - {series: 'raftd_sessions_archivable_bytes{job="raftd-a", instance="node1"}', values: '0x100'}
-      - {series: 'raftd_state_limit_bytes{job="raftd-a", instance="node1"}', values: '100x100'}
-      - {series: 'raftd_http_responses_total{job="raftd-a", instance="node1", class="2xx"}', values: '0+6000x100'}
-      - {series: 'raftd_http_responses_total{job="raftd-a", instance="node1", class="5xx"}', values: '0x49 0+6000x50'}
-      - {series: 'raftd_http_responses_total{job="raftd-b", instance="node1", class="2xx"}', values: '0+600x100'}
-      - {series: 'raftd_http_responses_total{job="raftd-b", instance="node2", class="2xx"}', values: '0+480x100'}
-      - {series: 'raftd_http_responses_total{job="raftd-b", instance="node2", class="5xx"}', values: '0x9 0+120x90'}
-      - {series: 'raftd_http_responses_total{job="raftd-c", instance="node1", class="5xx"}', values: '0+60x100'}
+      - *up
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '2 2 1 2 2 1 2 2 1 2'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node1"}', values: '0 1 1 0 1 1 0 1 1 0'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '0 1 1 0 1 1 0 1 1 0'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x9'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="no_leader", severity="critical"}', values: '1 stale _ 1 stale _ 1 stale _ 1'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="no_space", severity="critical"}', values: '_ 1 stale _ 1 stale _ 1 stale'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[9m]))'
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{job="raftd", alertname="RaftdCritical"}', value: 1}
+
+  # Each begins at minute 10.
+  - name: critical problems with alerts of their own
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'raftd_health_status{job="raftd-a", instance="node1"}', values: '0x9 2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-a", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd-a", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_members{job="raftd-a", instance="node1", kind="voter"}', values: '3x40'}
+      - {series: 'raftd_health_problem{job="raftd-a", instance="node1", kind="state_limit", severity="critical"}', values: '_x10 1x30'}
+      - {series: 'raftd_health_status{job="raftd-b", instance="node1"}', values: '0x9 2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-b", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd-b", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_members{job="raftd-b", instance="node1", kind="voter"}', values: '3x40'}
+      - {series: 'raftd_health_problem{job="raftd-b", instance="node1", kind="states_differ", severity="critical"}', values: '_x10 1x30'}
+      - {series: 'raftd_health_status{job="raftd-c", instance="node1"}', values: '0x9 2x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd-c", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd-c", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_members{job="raftd-c", instance="node1", kind="voter"}', values: '3x40'}
+      - {series: 'raftd_health_problem{job="raftd-c", instance="node1", kind="archive_lost", severity="critical"}', values: '_x10 1x30'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{alertstate="firing"}[40m]))'
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{job="raftd-a", alertname="RaftdStateFull"}', value: 1}
+          - {labels: '{job="raftd-b", alertname="RaftdStatesDiffer"}', value: 1}
+          - {labels: '{job="raftd-c", alertname="RaftdArchiveLost"}', value: 1}
     alert_rule_test:
-      - {eval_time: 45m, alertname: RaftdStateNearLimit, exp_alerts: []}
-      - eval_time: 46m
-        alertname: RaftdStateNearLimit
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd-a}
-            exp_annotations:
-              summary: 'The state of raftd-a uses 96% of --max-state-size'
-              cure: 'Delete unneeded data, or raise --max-state-size on every member'
-      - {eval_time: 54m, alertname: RaftdStateFull, exp_alerts: []}
-      - eval_time: 55m
+      - {eval_time: 11m, alertname: RaftdStateFull, exp_alerts: []}
+      - eval_time: 12m
         alertname: RaftdStateFull
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd-a}
             exp_annotations:
               summary: 'The state of raftd-a is full: writes that grow it are rejected'
               cure: 'Delete unneeded data, or raise --max-state-size on every member'
-      - {eval_time: 17m, alertname: RaftdRequestsFail, exp_alerts: []}
-      - eval_time: 90m
-        alertname: RaftdRequestsFail
+      - {eval_time: 11m, alertname: RaftdStatesDiffer, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftdStatesDiffer
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd-b}
             exp_annotations:
-              summary: '10% of the requests to raftd-b fail'
-              cure: 'Query /v1/cluster on any node for the problem and its fix'
+              summary: 'The states of the members of raftd-b have diverged, and no majority agrees on one'
+              cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
+      - {eval_time: 11m, alertname: RaftdArchiveLost, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftdArchiveLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd-c}
+            exp_annotations:
+              summary: 'Archived entries of conversations of raftd-c are on no reachable member'
+              cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
 
-  # node2 is behind from minute 10 on; a new leader, known from 17 on, says the same. node4 is silent, which has its own alert.
-  - name: a member that does not keep up
+  # All last from minute 10 to 29. node3 is a follower, and has not learned of the last backup.
+  - name: problems that degrade the cluster
     interval: 1m
     input_series:
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node1", peer="node2"}', values: '1x14 stale'}
-      - {series: 'raftd_peer_lag_entries{job="raftd", instance="node1", peer="node2"}', values: '5000x9 20000x4 stale'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node3", peer="node2"}', values: '_x17 1x30'}
-      - {series: 'raftd_peer_lag_entries{job="raftd", instance="node3", peer="node2"}', values: '_x17 25000x30'}
-      - {series: 'raftd_peer_reachable{job="raftd", instance="node3", peer="node4"}', values: '0x50'}
-      - {series: 'raftd_peer_lag_entries{job="raftd", instance="node3", peer="node4"}', values: '90000x50'}
+      - *up
+      - {series: 'raftd_health_status{job="raftd", instance="node1"}', values: '0x9 1x19 0x10'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x40'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node1", kind="voter"}', values: '3x40'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="behind", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="state_corrupt", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="disk_full", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="disk_low", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="inodes_low", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="disk_slow", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="not_compacted", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="contents_missing", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="contents_limit", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="archive_limit", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="link_broken", severity="degraded", member="node2"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="state_limit", severity="degraded"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="backup_overdue", severity="degraded"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node1", kind="backup_lagging", severity="degraded"}', values: '_x10 1x19 stale'}
+      - {series: 'raftd_health_status{job="raftd", instance="node3"}', values: '1x40'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node3"}', values: '1x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x40'}
+      - {series: 'raftd_raft_members{job="raftd", instance="node3", kind="voter"}', values: '3x40'}
+      - {series: 'raftd_health_problem{job="raftd", instance="node3", kind="backup_overdue", severity="degraded"}', values: '1x40'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[40m]))'
+        eval_time: 40m
+        exp_samples: []
+      - {expr: ALERTS, eval_time: 30m, exp_samples: []}
     alert_rule_test:
       - {eval_time: 24m, alertname: RaftdMemberBehind, exp_alerts: []}
       - eval_time: 25m
         alertname: RaftdMemberBehind
         exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, peer: node2}
+          - exp_labels: {severity: warning, job: raftd, member: node2}
             exp_annotations:
-              summary: 'node2 is 25k entries behind the leader of raftd'
+              summary: 'node2 is behind the leader of raftd'
               cure: 'It catches up if its disk and network are faster than the write load; do not stop another voter until then'
+      - {eval_time: 14m, alertname: RaftdStateCorrupt, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdStateCorrupt
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'The state of node2 differs from that of the majority of raftd: it serves no reads'
+              cure: 'Stop it, move its data directory away, run raftctl replace node2, and start it again'
+      - {eval_time: 14m, alertname: RaftdDiskFull, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdDiskFull
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'The disk of node2 is full'
+              cure: 'Free up disk space; writes resume automatically'
+      - {eval_time: 10m, alertname: RaftdDiskFills, exp_alerts: []}
+      - eval_time: 11m
+        alertname: RaftdDiskFills
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'The disk of node2 is almost full'
+              cure: 'Free up disk space before the node stops accepting writes'
+      - {eval_time: 10m, alertname: RaftdInodesLow, exp_alerts: []}
+      - eval_time: 11m
+        alertname: RaftdInodesLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'The disk of node2 has few inodes left'
+              cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
+      - {eval_time: 19m, alertname: RaftdDiskSlow, exp_alerts: []}
+      - eval_time: 20m
+        alertname: RaftdDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'The disk of node2 is slow or stalled'
+              cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
+      - {eval_time: 14m, alertname: RaftdLogNotCompacted, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdLogNotCompacted
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'node2 cannot compact its log'
+              cure: 'Free up disk space: the log grows until a snapshot can be written'
+      - {eval_time: 24m, alertname: RaftdContentsMissing, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdContentsMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'node2 is missing heap contents or archived entries'
+              cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
+      - {eval_time: 24m, alertname: RaftdContentsNearLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdContentsNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'Heap contents are near --max-contents-size on node2'
+              cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
+      - {eval_time: 24m, alertname: RaftdArchiveNearLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdArchiveNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, member: node2}
+            exp_annotations:
+              summary: 'Archived conversations and heaps are near the limit of their disk space on node2'
+              cure: 'Delete some, or add disk space and raise --max-contents-size'
+      - {eval_time: 24m, alertname: RaftdStateNearLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdStateNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'The state of raftd is near --max-state-size'
+              cure: 'Delete unneeded data, or raise --max-state-size on every member'
+      - {eval_time: 14m, alertname: RaftdBackupOverdue, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'No scheduled backup of raftd has succeeded for two intervals'
+              cure: 'Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose: raftctl backup --unschedule'
+      - {eval_time: 10m, alertname: RaftdBackupLagging, exp_alerts: []}
+      - eval_time: 11m
+        alertname: RaftdBackupLagging
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'Continuous backup of raftd is lagging, so recent writes cannot be restored'
+              cure: 'Check the log of the shipper (journalctl -u raftd-backup-follow); if it was disabled on purpose: raftctl backup --unschedule'
+      - {eval_time: 24m, alertname: RaftdDegraded, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, kind: link_broken, member: node2}
+            exp_annotations:
+              summary: 'raftd is degraded: link_broken at node2'
+              cure: 'Run raftctl status for the cause and its remedy'
+
+  - name: no target from the start
+    interval: 1m
+    input_series:
+      - {series: 'up{job="nginx", instance="proxy"}', values: '1x10'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RaftdNoTargets, exp_alerts: []}
+      - eval_time: 2m
+        alertname: RaftdNoTargets
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations:
+              summary: 'Prometheus knows no node of raftd, so the cluster may be down'
+              cure: 'Check that the URL in http_sd_configs leads to a running member, and see the log of Prometheus for the error'
+
+  - name: one of two clusters loses its targets
+    interval: 1m
+    input_series:
+      - {series: 'up{job="raftd", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_has_leader{job="raftd", instance="node1"}', values: '1x30'}
+      - {series: 'up{job="raftd-b", instance="node1"}', values: '1x9 stale'}
+      - {series: 'raftd_raft_has_leader{job="raftd-b", instance="node1"}', values: '1x9 stale'}
+    promql_expr_test:
+      - expr: 'group by (job, alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[30m]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{job="raftd-b", alertname="RaftdNoTargets"}', value: 1}
+    alert_rule_test:
+      - {eval_time: 11m, alertname: RaftdNoTargets, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftdNoTargets
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd-b}
+            exp_annotations:
+              summary: 'Prometheus knows no node of raftd-b, so the cluster may be down'
+              cure: 'Check that the URL in http_sd_configs leads to a running member, and see the log of Prometheus for the error'
+
+  # In the first cluster a tenth of the requests fails from minute 10 on. In the second only those of probes, of a shipper and of a client
+  # without permission fail.
+  - name: requests that fail
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'raftd_client_requests_total{job="raftd", instance="node1", route="keys"}', values: '0+600x100'}
+      - {series: 'raftd_client_requests_total{job="raftd", instance="node2", route="etcd"}', values: '0+600x100'}
+      - {series: 'raftd_client_errors_total{job="raftd", instance="node2", route="etcd", class="5xx"}', values: '0x9 0+120x90'}
+      - {series: 'raftd_client_requests_total{job="raftd-b", instance="node1", route="monitoring"}', values: '0+600x100'}
+      - {series: 'raftd_client_errors_total{job="raftd-b", instance="node1", route="monitoring", class="5xx"}', values: '0+600x100'}
+      - {series: 'raftd_client_requests_total{job="raftd-b", instance="node1", route="backup"}', values: '0+600x100'}
+      - {series: 'raftd_client_errors_total{job="raftd-b", instance="node1", route="backup", class="5xx"}', values: '0+600x100'}
+      - {series: 'raftd_client_requests_total{job="raftd-b", instance="node1", route="admin"}', values: '0+600x100'}
+      - {series: 'raftd_client_errors_total{job="raftd-b", instance="node1", route="admin", class="5xx"}', values: '0+600x100'}
+      - {series: 'raftd_client_requests_total{job="raftd-b", instance="node1", route="keys"}', values: '0+600x100'}
+      - {series: 'raftd_client_errors_total{job="raftd-b", instance="node1", route="keys", class="4xx"}', values: '0+600x100'}
+    alert_rule_test:
+      - {eval_time: 17m, alertname: RaftdRequestsFail, exp_alerts: []}
+      - eval_time: 90m
+        alertname: RaftdRequestsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations:
+              summary: '10% of the requests to raftd fail'
+              cure: 'Run raftctl status for the cause and its remedy, and raftctl top for the clients whose requests fail'
 
   # node1 sees a new leader every other minute from the second hour on. The certificate expires at the end of day 15.
   - name: an unsteady leader, and a certificate
@@ -300,101 +566,11 @@ tests:
               summary: 'The certificate of the client port of node1 expires in 13d 23h 59m 0s'
               cure: 'Replace the certificate file; it is reloaded automatically'
 
-  # Archiving stops at 30m, which only the leader, node1, knows.
-  - name: a state that archiving can shrink
+  - name: damaged contents of heaps
     interval: 1m
     input_series:
-      - {series: 'raftd_state_size_bytes{job="raftd", instance="node1"}', values: '100x60'}
-      - {series: 'raftd_state_limit_bytes{job="raftd", instance="node1"}', values: '100x60'}
-      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node1"}', values: '60x29 0x30'}
-      - {series: 'raftd_state_size_bytes{job="raftd", instance="node2"}', values: '100x60'}
-      - {series: 'raftd_state_limit_bytes{job="raftd", instance="node2"}', values: '100x60'}
-      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node2"}', values: '60x60'}
-    alert_rule_test:
-      - {eval_time: 34m, alertname: RaftdStateFull, exp_alerts: []}
-      - eval_time: 35m
-        alertname: RaftdStateFull
-        exp_alerts:
-          - exp_labels: {severity: critical, job: raftd}
-            exp_annotations:
-              summary: 'The state of raftd is full: writes that grow it are rejected'
-              cure: 'Delete unneeded data, or raise --max-state-size on every member'
-      - {eval_time: 44m, alertname: RaftdStateNearLimit, exp_alerts: []}
-      - eval_time: 45m
-        alertname: RaftdStateNearLimit
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd}
-            exp_annotations:
-              summary: 'The state of raftd uses 100% of --max-state-size'
-              cure: 'Delete unneeded data, or raise --max-state-size on every member'
-
-  # Both problems begin at 10m. node2 has no packs.
-  - name: archived conversations
-    interval: 1m
-    input_series:
-      - {series: 'raftd_archive_lost_sessions{job="raftd", instance="node1"}', values: '0x9 3x50'}
-      - {series: 'raftd_archive_packs{job="raftd", instance="node1"}', values: '5x60'}
-      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node1"}', values: '840x9 850x19 950x30'}
-      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node1"}', values: '100x60'}
-      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node1"}', values: '1000x60'}
-      - {series: 'raftd_archive_packs{job="raftd", instance="node2"}', values: '0x60'}
-      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node2"}', values: '850x60'}
-      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node2"}', values: '100x60'}
-      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node2"}', values: '1000x60'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: RaftdArchiveLost, exp_alerts: []}
-      - eval_time: 11m
-        alertname: RaftdArchiveLost
-        exp_alerts:
-          - exp_labels: {severity: critical, job: raftd}
-            exp_annotations:
-              summary: 'Archived entries of 3 conversations of raftd are on no reachable member'
-              cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
-      - {eval_time: 24m, alertname: RaftdArchiveNearLimit, exp_alerts: []}
-      - eval_time: 25m
-        alertname: RaftdArchiveNearLimit
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1}
-            exp_annotations:
-              summary: 'Archived conversations and heaps use 75% of --max-contents-size on node1'
-              cure: 'Delete some, or add disk space and raise --max-contents-size'
-      - {eval_time: 55m, alertname: RaftdContentsNearLimit, exp_alerts: []}
-
-  # All begins at 10m. Until then most of the folder is garbage.
-  - name: contents of heaps
-    interval: 1m
-    input_series:
-      - {series: 'raftd_contents_lost_heaps{job="raftd", instance="node1"}', values: '0x9 2x30'}
-      - {series: 'raftd_contents_missing_bytes{job="raftd", instance="node1"}', values: '0x9 1073741824x30'}
-      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node1"}', values: '900x40'}
-      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node1"}', values: '800x9 0x30'}
-      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node1"}', values: '1000x40'}
       - {series: 'raftd_contents_damaged_total{job="raftd", instance="node1"}', values: '0x9 1x30'}
     alert_rule_test:
-      - {eval_time: 10m, alertname: RaftdContentsLost, exp_alerts: []}
-      - eval_time: 11m
-        alertname: RaftdContentsLost
-        exp_alerts:
-          - exp_labels: {severity: critical, job: raftd}
-            exp_annotations:
-              summary: 'Contents of 2 heaps of raftd are on no reachable member'
-              cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
-      - {eval_time: 24m, alertname: RaftdContentsMissing, exp_alerts: []}
-      - eval_time: 25m
-        alertname: RaftdContentsMissing
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1}
-            exp_annotations:
-              summary: 'node1 is missing 1GiB of heap contents or archived entries'
-              cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
-      - {eval_time: 24m, alertname: RaftdContentsNearLimit, exp_alerts: []}
-      - eval_time: 25m
-        alertname: RaftdContentsNearLimit
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd, instance: node1}
-            exp_annotations:
-              summary: 'Heap contents use 90% of --max-contents-size on node1'
-              cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
       - {eval_time: 9m, alertname: RaftdContentsDamaged, exp_alerts: []}
       - eval_time: 10m
         alertname: RaftdContentsDamaged
@@ -404,63 +580,12 @@ tests:
               summary: 'node1 has found corrupt or missing heap content files'
               cure: 'Check the disk; the files are fetched from another member'
 
-  # Overdue from 10m until a backup succeeds at 30m. node2 takes over at 13m, and node3 has never learned of the schedule.
-  - name: an overdue backup
-    interval: 1m
-    input_series:
-      - {series: 'raftd_backup_overdue{job="raftd", instance="node1"}', values: '0x9 1x19 0x10'}
-      - {series: 'raftd_backup_overdue{job="raftd", instance="node2"}', values: '0x9 1x19 0x10'}
-      - {series: 'raftd_backup_overdue{job="raftd", instance="node3"}', values: '0x40'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x11 0x28'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x12 1x27'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x40'}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: RaftdBackupOverdue, exp_alerts: []}
-      - eval_time: 15m
-        alertname: RaftdBackupOverdue
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd}
-            exp_annotations:
-              summary: 'No scheduled backup of raftd has succeeded for two intervals'
-              cure: 'Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose: raftctl backup --unschedule'
-      - {eval_time: 30m, alertname: RaftdBackupOverdue, exp_alerts: []}
-
-  - name: continuous backup lags at the leader
-    interval: 1m
-    input_series:
-      - {series: 'raftd_backup_lagging{job="raftd", instance="node1"}', values: '0x4 1x5 0x10'}
-      - {series: 'raftd_backup_lagging{job="raftd", instance="node2"}', values: '1x20'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x20'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x20'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: RaftdBackupLagging, exp_alerts: []}
-      - eval_time: 6m
-        alertname: RaftdBackupLagging
-        exp_alerts:
-          - exp_labels: {severity: warning, job: raftd}
-            exp_annotations:
-              summary: 'Continuous backup of raftd is lagging, so recent writes cannot be restored'
-              cure: 'Check the log of the shipper (journalctl -u raftd-backup-follow); if it was disabled on purpose: raftctl backup --unschedule'
-      - {eval_time: 15m, alertname: RaftdBackupLagging, exp_alerts: []}
-
-  - name: no backup alert for a lagging follower, or for a cluster without a schedule
-    interval: 1m
-    input_series:
-      - {series: 'raftd_backup_overdue{job="raftd", instance="node1"}', values: '0x30'}
-      - {series: 'raftd_backup_overdue{job="raftd", instance="node2"}', values: '1x30'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x30'}
-      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x30'}
-      - {series: 'raftd_backup_overdue{job="raftd-unscheduled", instance="node1"}', values: '0x30'}
-      - {series: 'raftd_backup_last_time_seconds{job="raftd-unscheduled", instance="node1"}', values: '0x30'}
-      - {series: 'raftd_raft_is_leader{job="raftd-unscheduled", instance="node1"}', values: '1x30'}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: RaftdBackupOverdue, exp_alerts: []}
-
   # At minute 10 two jobs of "mail" fail, one hangs, and the others wait. node2 takes over the lead at 13. The queue is empty from 40 on.
   # node3 is cut off, and keeps the jobs of a queue that has long been drained. "busy" has short runs and waits.
   - name: jobs fail, hang and wait
     interval: 1m
     input_series:
+      - *up
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x11 0x48'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x12 1x47'}
       - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x60'}

@@ -1,28 +1,42 @@
-# Alerts for clusters of raftd. Each has a `summary`, which is what is wrong, and a `cure`, which is what to do.
+# Alerts for raftd clusters. Each has a `summary`, which says what is wrong, and a `cure`, which says what to do.
 #
 # critical: clients fail now, or get wrong answers. Somebody must get up.
 # warning: clients are served, but something may not stay so. It can wait for the morning.
 #
-# To use them, name this file under `rule_files` in prometheus.yml. Give each cluster a job of its own whose name begins with "raftd",
-# and each node its --node-id as `instance`, so that alerts and cures name it as raftctl does:
-#
-#   scrape_configs:
-#     - job_name: raftd
-#       static_configs:
-#         - {targets: ["10.0.0.1:8001"], labels: {instance: node1}}
-#         - {targets: ["10.0.0.2:8001"], labels: {instance: node2}}
-#         - {targets: ["10.0.0.3:8001"], labels: {instance: node3}}
-#
-# With TLS and tokens it also needs `scheme: https`, `tls_config: {ca_file: ...}` and `authorization: {credentials_file: ...}`.
-#
-# Only the leader knows how the others do. `last_over_time(...[2m:15s])` is its last word: when a scrape is lost or another node leads, an
-# alert neither ends nor begins its wait again.
+# Each cluster needs its own job, whose name begins with "raftd", and each node its ID as `instance`. See prometheus.yml.
 groups:
-  - name: raftd
+  # The alerts that follow from the health status, as `raftctl status` prints it. The order matters: a rule sees the current results
+  # of those above it.
+  - name: raftd-health
     rules:
-      # A node that cannot be scraped counts as one that knows no leader, so this also fires when all are gone.
+      # Every node judges the whole cluster, and one that is cut off or removed finds it critical. So only the nodes of the highest rank
+      # count: the leader, else those that have one, else all. A node that has lost its disk may lead a cluster of one voter.
+      - record: instance:raftd_health_status:rank
+        expr: >-
+          (4 * raftd_raft_has_leader + 2 * sum without (kind) (raftd_raft_members{kind="voter"} > bool 1) + raftd_raft_is_leader)
+          and raftd_health_status
+
+      # During an upgrade, the nodes that have a leader may export no status.
+      - record: instance:raftd_health_status:trusted
+        expr: >-
+          raftd_health_status
+          and (instance:raftd_health_status:rank == on (job) group_left max by (job) (instance:raftd_health_status:rank))
+          unless (raftd_raft_has_leader == 0 and on (job) raftd_raft_has_leader == 1)
+
+      - record: job:raftd_health_status:trusted
+        expr: max by (job) (instance:raftd_health_status:trusted)
+
+      - record: job:raftd_health_status:critical
+        expr: job:raftd_health_status:trusted == bool 2
+
+      - record: job:raftd_health_problem:current
+        expr: group by (job, kind, severity, member) (raftd_health_problem and on (job, instance) instance:raftd_health_status:trusted)
+
+      # Also fires if no node can be scraped, or none has joined a cluster.
       - alert: RaftdNoLeader
-        expr: max by (job) (raftd_raft_has_leader or up{job=~"raftd.*"}) == 0
+        expr: >-
+          group by (job) (job:raftd_health_problem:current{kind=~"no_leader|no_majority"})
+          or max by (job) (raftd_raft_has_leader or up{job=~"raftd.*"}) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -31,49 +45,85 @@ groups:
             Restart the unreachable members, or restore connectivity; if a majority of the disks is permanently lost, see
             docs/operations/runbook.md, "When the majority is lost for good"
 
-      # A member whose state is known to be wrong serves no reads: RaftdCheckFails names it. Until it is replaced it may be down, and the
-      # states differ all the same.
-      - alert: RaftdStatesDiffer
+      # The problems that the alerts below report. RaftdNoLeader stands for all critical ones. Lesser ones outlast an election or a lost
+      # scrape, which would otherwise end their alerts and restart their waits.
+      - record: job:raftd_health_problem:trusted
         expr: >-
-          max by (job) (raftd_state_differs) == 1
-          unless on (job) min_over_time(raftd_check_ok{check="replica-hash"}[1d]) == 0
+          (job:raftd_health_problem:current{severity="critical"} unless on (job) ALERTS{alertname="RaftdNoLeader", alertstate="firing"})
+          or job:raftd_health_problem:current{severity="degraded"}
+          or (last_over_time(job:raftd_health_problem:current{severity="degraded"}[2m]) unless on (job) job:raftd_health_status:trusted < 2)
+
+      - alert: RaftdNoSpace
+        expr: group by (job) (job:raftd_health_problem:trusted{kind=~"no_space|disk_quota", severity="critical"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No majority of {{ $labels.job }} has disk space: writes are rejected'
+          cure: 'Free up disk space; writes resume automatically. For a quota, see docs/operations/runbook.md, "Full disk"'
+
+      - alert: RaftdStateFull
+        expr: group by (job) (job:raftd_health_problem:trusted{kind=~"state_limit|archiving_stopped", severity="critical"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The state of {{ $labels.job }} is full: writes that grow it are rejected'
+          cure: 'Delete unneeded data, or raise --max-state-size on every member'
+
+      - alert: RaftdStatesDiffer
+        expr: group by (job) (job:raftd_health_problem:trusted{kind="states_differ"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'The states of the members of {{ $labels.job }} have diverged, and no majority agrees on one'
           cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
 
-      # Memory that archiving can free does not count.
-      - alert: RaftdStateFull
-        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes) > 0.99
-        for: 5m
+      - alert: RaftdContentsLost
+        expr: group by (job) (job:raftd_health_problem:trusted{kind="contents_lost"})
+        for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'The state of {{ $labels.job }} is full: writes that grow it are rejected'
-          cure: 'Delete unneeded data, or raise --max-state-size on every member'
+          summary: 'Contents of heaps of {{ $labels.job }} are on no reachable member'
+          cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
 
-      # A client that hangs up is no failure: the answer that it would have got counts. The least rate leaves out load balancers that ask a
-      # node for /readyz while it is not ready. The 507 of a full state has an alert of its own.
-      - alert: RaftdRequestsFail
+      # Lost contents have the same cause and remedy.
+      - alert: RaftdArchiveLost
         expr: >-
-          sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m]))
-          / sum by (job) (rate(raftd_http_responses_total[5m])) > 0.05
-          and sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m])) > 1
-          unless on (job) (raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes > 0.99
-        for: 5m
+          group by (job) (job:raftd_health_problem:trusted{kind="archive_lost"})
+          unless on (job) ALERTS{alertname="RaftdContentsLost", alertstate="firing"}
+        for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail'
-          cure: 'Query /v1/cluster on any node for the problem and its fix'
+          summary: 'Archived entries of conversations of {{ $labels.job }} are on no reachable member'
+          cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
+
+      # A critical problem of any other kind, or an outage that changes too often for the alerts above to fire. Full disks also
+      # stop acknowledgements, which is no second cause.
+      - alert: RaftdCritical
+        expr: >-
+          group by (job) (job:raftd_health_problem:trusted{
+            severity="critical",
+            kind!~"no_leader|no_majority|no_space|disk_quota|state_limit|archiving_stopped|states_differ|contents_lost|archive_lost"
+          })
+          unless on (job) ALERTS{alertname="RaftdNoSpace", alertstate="firing"}
+          or (
+            avg_over_time(job:raftd_health_status:critical[2m]) > 0.3
+            unless on (job) ALERTS{alertname=~"Raftd(NoLeader|NoSpace|StateFull|StatesDiffer|ContentsLost|ArchiveLost)", alertstate="firing"}
+          )
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The health status of {{ $labels.job }} is critical'
+          cure: 'Run raftctl status for the cause and its remedy'
 
       # With one or two voters the next loss always stops writes, and nothing is broken.
       - alert: RaftdNextLossStopsWrites
         expr: >-
-          last_over_time(min by (job) (
-            raftd_raft_fault_tolerance
-            and raftd_raft_is_leader == 1
+          min by (job) (
+            raftd_health_fault_tolerance
+            and instance:raftd_health_status:trusted
             and ignoring (kind) raftd_raft_members{kind="voter"} > 2
-          )[2m:15s]) == 0
+          ) == 0
+          unless on (job) ALERTS{alertname=~"Raftd(NoLeader|NoSpace|Critical)", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -81,12 +131,146 @@ groups:
           cure: 'Run raftctl status for the cause and its remedy'
 
       - alert: RaftdMemberSilent
-        expr: last_over_time(min by (job, peer) (raftd_peer_reachable)[2m:15s]) == 0
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind=~"unreachable|one_way|cut_off|tls_failure|empty_disk"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.peer }} is unreachable from the leader of {{ $labels.job }}'
-          cure: 'Restart it; if its disk is lost, run raftctl replace {{ $labels.peer }}'
+          summary: '{{ $labels.member }} is unreachable from the leader of {{ $labels.job }}'
+          cure: 'Restart it; if its disk is lost, run raftctl replace {{ $labels.member }}. If it is running, raftctl status names the cause'
+
+      - alert: RaftdMemberBehind
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="behind"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.member }} is behind the leader of {{ $labels.job }}'
+          cure: 'It catches up if its disk and network are faster than the write load; do not stop another voter until then'
+
+      - alert: RaftdStateCorrupt
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="state_corrupt"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The state of {{ $labels.member }} differs from that of the majority of {{ $labels.job }}: it serves no reads'
+          cure: 'Stop it, move its data directory away, run raftctl replace {{ $labels.member }}, and start it again'
+
+      - alert: RaftdStateNearLimit
+        expr: group by (job) (job:raftd_health_problem:trusted{kind="state_limit", severity="degraded"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The state of {{ $labels.job }} is near --max-state-size'
+          cure: 'Delete unneeded data, or raise --max-state-size on every member'
+
+      - alert: RaftdDiskFull
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind=~"disk_full|disk_quota", severity="degraded"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.member }} is full'
+          cure: 'Free up disk space; writes resume automatically'
+
+      - alert: RaftdDiskFills
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="disk_low"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.member }} is almost full'
+          cure: 'Free up disk space before the node stops accepting writes'
+
+      - alert: RaftdInodesLow
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="inodes_low"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.member }} has few inodes left'
+          cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
+
+      - alert: RaftdDiskSlow
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind=~"disk_slow|disk_stalled"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.member }} is slow or stalled'
+          cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
+
+      - alert: RaftdLogNotCompacted
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="not_compacted"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.member }} cannot compact its log'
+          cure: 'Free up disk space: the log grows until a snapshot can be written'
+
+      - alert: RaftdContentsMissing
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind=~"contents_missing|contents_no_space"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.member }} is missing heap contents or archived entries'
+          cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
+
+      - alert: RaftdContentsNearLimit
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="contents_limit"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Heap contents are near --max-contents-size on {{ $labels.member }}'
+          cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
+
+      - alert: RaftdArchiveNearLimit
+        expr: group by (job, member) (job:raftd_health_problem:trusted{kind="archive_limit"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Archived conversations and heaps are near the limit of their disk space on {{ $labels.member }}'
+          cure: 'Delete some, or add disk space and raise --max-contents-size'
+
+      - alert: RaftdBackupOverdue
+        expr: group by (job) (job:raftd_health_problem:trusted{kind="backup_overdue"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No scheduled backup of {{ $labels.job }} has succeeded for two intervals'
+          cure: 'Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose: raftctl backup --unschedule'
+
+      # The health status already waits for 24 intervals, by default two minutes.
+      - alert: RaftdBackupLagging
+        expr: group by (job) (job:raftd_health_problem:trusted{kind="backup_lagging"})
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: 'Continuous backup of {{ $labels.job }} is lagging, so recent writes cannot be restored'
+          cure: 'Check the log of the shipper (journalctl -u raftd-backup-follow); if it was disabled on purpose: raftctl backup --unschedule'
+
+      # A problem of any other kind.
+      - alert: RaftdDegraded
+        expr: >-
+          group by (job, kind, member) (job:raftd_health_problem:trusted{
+            severity="degraded",
+            kind!~"unreachable|one_way|cut_off|tls_failure|empty_disk|behind|state_corrupt|state_limit|disk_full|disk_quota",
+            kind!~"disk_low|inodes_low|disk_slow|disk_stalled|not_compacted|contents_missing|contents_no_space|contents_limit",
+            kind!~"archive_limit|backup_overdue|backup_lagging"
+          })
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} is degraded: {{ $labels.kind }}{{ with $labels.member }} at {{ . }}{{ end }}'
+          cure: 'Run raftctl status for the cause and its remedy'
+
+  # What the health status does not judge.
+  - name: raftd
+    rules:
+      # A job that has lost its targets is remembered for an hour. After that, this fires only if no job has any.
+      - alert: RaftdNoTargets
+        expr: >-
+          (group by (job) (last_over_time(up{job=~"raftd.*"}[1h])) unless on (job) up{job=~"raftd.*"})
+          or on () label_replace(absent(up{job=~"raftd.*"}), "job", "raftd", "", "")
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus knows no node of {{ $labels.job }}, so the cluster may be down'
+          cure: 'Check that the URL in http_sd_configs leads to a running member, and see the log of Prometheus for the error'
 
       - alert: RaftdNotScraped
         expr: up{job=~"raftd.*"} == 0
@@ -96,65 +280,19 @@ groups:
           summary: 'Prometheus cannot scrape {{ $labels.instance }} of {{ $labels.job }}'
           cure: 'Start the node; if it is running, see the scrape error on the "Targets" page of Prometheus'
 
-      - alert: RaftdCheckFails
-        expr: raftd_check_ok{check=~"disk|compaction|replica-hash"} == 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The check "{{ $labels.check }}" of {{ $labels.instance }} is failing: see its /readyz for the reason'
-          cure: >-
-            {{ if eq $labels.check "disk" -}}
-            Free up disk space; writes resume automatically
-            {{- else if eq $labels.check "compaction" -}}
-            Free up disk space: the log grows until a snapshot can be written
-            {{- else -}}
-            Stop it, move its data directory away, run raftctl replace {{ $labels.instance }}, and start it again
-            {{- end }}
-
-      # Four segments of --segment-size 64MiB.
-      - alert: RaftdDiskFills
-        expr: raftd_disk_free_bytes < 268435456
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B left'
-          cure: 'Free up disk space before the node stops accepting writes'
-
-      - alert: RaftdInodesLow
-        expr: raftd_disk_free_inodes < 10000 and raftd_disk_free_inodes < raftd_disk_inodes / 10
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The disk of {{ $labels.instance }} has only {{ $value }} inodes left'
-          cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
-
-      - alert: RaftdDiskSlow
-        expr: histogram_quantile(0.99, rate(raftd_log_sync_seconds_bucket[5m])) > 0.1
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The disk of {{ $labels.instance }} is slow: p99 fsync latency is {{ $value | humanizeDuration }}'
-          cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
-
-      - alert: RaftdStateNearLimit
-        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes) / raftd_state_limit_bytes) > 0.8
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The state of {{ $labels.job }} uses {{ $value | humanizePercentage }} of --max-state-size'
-          cure: 'Delete unneeded data, or raise --max-state-size on every member'
-
-      # A silent member is ever further behind, and has its own alert.
-      - alert: RaftdMemberBehind
+      # Only the routes of applications count, not those of probes and raftd's own services. A client that hangs up is no failure: the
+      # response that it would have got counts. The rates still include an outage for five minutes after its own alert has ended.
+      - alert: RaftdRequestsFail
         expr: >-
-          last_over_time(max by (job, peer) (
-            raftd_peer_lag_entries and raftd_peer_reachable == 1
-          )[2m:15s]) > 10000
-        for: 15m
-        labels: {severity: warning}
+          sum by (job) (rate(raftd_client_errors_total{class="5xx", route!~"backup|admin|monitoring"}[5m]))
+          / sum by (job) (rate(raftd_client_requests_total{route!~"backup|admin|monitoring"}[5m])) > 0.05
+          and sum by (job) (rate(raftd_client_errors_total{class="5xx", route!~"backup|admin|monitoring"}[5m])) > 1
+          unless on (job) last_over_time(ALERTS{alertname=~"Raftd.*", alertname!="RaftdRequestsFail", severity="critical", alertstate="firing"}[5m])
+        for: 5m
+        labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.peer }} is {{ $value | humanize }} entries behind the leader of {{ $labels.job }}'
-          cure: 'It catches up if its disk and network are faster than the write load; do not stop another voter until then'
+          summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail'
+          cure: 'Run raftctl status for the cause and its remedy, and raftctl top for the clients whose requests fail'
 
       # In a rolling restart of five nodes each sees six at most.
       - alert: RaftdLeaderUnsteady
@@ -173,47 +311,6 @@ groups:
           summary: 'The certificate of the {{ $labels.port }} port of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           cure: 'Replace the certificate file; it is reloaded automatically'
 
-      - alert: RaftdContentsLost
-        expr: max by (job) (raftd_contents_lost_heaps) > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: 'Contents of {{ $value }} heaps of {{ $labels.job }} are on no reachable member'
-          cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
-
-      - alert: RaftdContentsMissing
-        expr: raftd_contents_missing_bytes > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} is missing {{ $value | humanize1024 }}B of heap contents or archived entries'
-          cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
-
-      - alert: RaftdContentsNearLimit
-        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes > 0.8 unless raftd_archive_packs > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: 'Heap contents use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
-          cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
-
-      # Earlier than RaftdContentsNearLimit, because archiving stops at 90 %.
-      - alert: RaftdArchiveNearLimit
-        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes >= 0.75 and raftd_archive_packs > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: 'Archived conversations and heaps use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
-          cure: 'Delete some, or add disk space and raise --max-contents-size'
-
-      - alert: RaftdArchiveLost
-        expr: max by (job) (raftd_archive_lost_sessions) > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: 'Archived entries of {{ $value }} conversations of {{ $labels.job }} are on no reachable member'
-          cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
-
       - alert: RaftdContentsDamaged
         expr: increase(raftd_contents_damaged_total[1h]) > 0
         labels: {severity: warning}
@@ -221,29 +318,8 @@ groups:
           summary: '{{ $labels.instance }} has found corrupt or missing heap content files'
           cure: 'Check the disk; the files are fetched from another member'
 
-      # Only the leader counts: a lagging follower may not know of the last backup, or of the schedule. Without a schedule it is 0.
-      - alert: RaftdBackupOverdue
-        expr: last_over_time(min by (job) (raftd_backup_overdue and raftd_raft_is_leader == 1)[2m:15s]) == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: 'No scheduled backup of {{ $labels.job }} has succeeded for two intervals'
-          cure: >-
-            Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose:
-            raftctl backup --unschedule
-
-      # The metric already waits for 24 intervals, by default two minutes.
-      - alert: RaftdBackupLagging
-        expr: last_over_time(min by (job) (raftd_backup_lagging and raftd_raft_is_leader == 1)[2m:15s]) == 1
-        for: 30s
-        labels: {severity: warning}
-        annotations:
-          summary: 'Continuous backup of {{ $labels.job }} is lagging, so recent writes cannot be restored'
-          cure: >-
-            Check the log of the shipper (journalctl -u raftd-backup-follow); if it was disabled on purpose:
-            raftctl backup --unschedule
-
       # Every node reports the queues, but only the leader counts: a follower that is cut off sees its jobs grow old. /ui has the same limits.
+      # `last_over_time(...[2m:15s])` keeps the last leader's value during an election or a lost scrape.
       - alert: RaftdJobsFailed
         expr: >-
           last_over_time(max by (job, queue) (

@@ -15,14 +15,17 @@ from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import REPOSITORY
 from testbed.support.callers import Caller
 from testbed.support.commands import output_of
+from testbed.support.nodes import roles
 from testbed.support.secure import Authority
 from testbed.support.waiting import eventually
 from testbed.timings import HANG_SECONDS, PATIENT_FLAGS
 
+from .promtool import RULES
+
 pytestmark = pytest.mark.debian("prometheus")
-RULES = REPOSITORY / "deploy" / "prometheus" / "raftd.rules.yml"
 TESTS = REPOSITORY / "deploy" / "prometheus" / "raftd.rules.test.yml"
 DASHBOARD = REPOSITORY / "deploy" / "grafana" / "raftd.json"
+KINDS = REPOSITORY / "Sources" / "Core" / "Diagnostics" / "Trouble+Kind.swift"
 JOB = "raftd"
 METRIC = re.compile(r"\b(?:raftd|process)_\w+")
 WAIT = re.compile(r"(?m)^( *for:) \w+$")
@@ -30,7 +33,7 @@ WAIT = re.compile(r"(?m)^( *for:) \w+$")
 
 @pytest.fixture
 def cluster(programs, tmp_path, cleanup):
-    """Each node has served writes and reads, and a queue has jobs. With TLS, for the certificate's expiry."""
+    """Each node has served writes and reads, a request has failed, and a queue has jobs. With TLS, for its expiry."""
     authority = Authority(programs.raftctl, tmp_path).file
     flags = [*PATIENT_FLAGS, f"--cluster-ca={authority}", "--http-cert=auto"]
     cluster = cleanup.enter_context(Cluster.on_free_ports(programs, tmp_path, flags, authorities=authority))
@@ -42,6 +45,7 @@ def cluster(programs, tmp_path, cleanup):
                 client.get(f"/v1/kv/{node.node_id}/{number}")
     with node.client(node.client_port, timeout=HANG_SECONDS) as client:
         add_jobs(client)
+        assert client.get("/v1/kv/key?consistency=unknown").status == 400
     return cluster
 
 
@@ -99,12 +103,17 @@ def prometheus(cluster, tmp_path, cleanup):
 
 def test_the_rules_pass_their_unit_tests():
     output_of("promtool", "check", "rules", RULES)
+    output_of("promtool", "check", "config", "--syntax-only", RULES.with_name("prometheus.yml"))
     output_of("promtool", "test", "rules", TESTS, seconds=600)
 
 
 @pytest.mark.ci
 def test_the_metrics_are_well_formed_and_include_all_that_are_used(cluster):
     documents = [node.get("/metrics").text for node in cluster.nodes]
+    leader, (follower, _) = roles(cluster)
+    follower.kill()
+    problem = f'raftd_health_problem{{kind="unreachable",severity="degraded",member="{follower.node_id}"}} 1'
+    documents.append(eventually("the problem", lambda: problem in (text := leader.get("/metrics").text) and text))
     for document in documents:
         subprocess.run(["promtool", "check", "metrics"], input=document, text=True, check=True)
     exported = set(METRIC.findall("\n".join(documents)))
@@ -112,10 +121,33 @@ def test_the_metrics_are_well_formed_and_include_all_that_are_used(cluster):
         assert set(METRIC.findall(path.read_text())) - exported == set(), path.name
 
 
+def test_the_rules_select_only_kinds_that_exist():
+    cases = re.findall(r"(?m)^ +case (.+)", KINDS.read_text())
+    kinds = {case.split(" = ")[-1].strip('"') for line in cases for case in line.split(", ")}
+    selectors = re.findall(r'kind[=!~]+"(.+?)"', RULES.read_text())
+    assert {kind for selector in selectors for kind in selector.split("|")} - kinds == {"voter"}
+
+
+def test_a_node_that_was_down_has_one_row_in_the_dashboard(tmp_path):
+    (panel,) = [panel for panel in json.loads(DASHBOARD.read_text())["panels"] if panel["title"] == "Nodes"]
+    query = panel["targets"][0]["expr"].replace("$job", JOB)
+    series = [
+        {"series": f'up{{job="{JOB}", instance="db1"}}', "values": "1 0 1"},
+        {"series": f'raftd_check_ok{{job="{JOB}", instance="db1", check="disk"}}', "values": "1 stale 0"},
+    ]
+    checks = [
+        {"expr": query, "eval_time": f"{minute}m", "exp_samples": [{"labels": '{instance="db1"}', "value": value}]}
+        for minute, value in enumerate([2, 0, 1])
+    ]
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": checks}
+    (tmp_path / "test.yml").write_text(json.dumps({"tests": [test]}))
+    output_of("promtool", "test", "rules", tmp_path / "test.yml")
+
+
 def test_alerts_fire_when_leaders_die_and_every_panel_has_data(cluster, prometheus):
     def firing():
         alerts = [each["metric"] for each in prometheus('ALERTS{alertstate="firing"}')]
-        return {(alert["alertname"], alert.get("peer", alert.get("instance"))) for alert in alerts}
+        return {(alert["alertname"], alert.get("member", alert.get("instance"))) for alert in alerts}
 
     def kill(victim, *alerts):
         expected = {("RaftdNotScraped", victim.node_id), *alerts}

@@ -11,14 +11,14 @@ import Testing
             .standardized
         let rules = try String(contentsOf: file, encoding: .utf8).split(whereSeparator: \.isWhitespace).joined(
             separator: " ")
-        let (peer, instance) = ("{{ $labels.peer }}", "{{ $labels.instance }}")
+        let member = "{{ $labels.member }}"
         let troubles: [Trouble] = [
-            .silent([peer], outlook: nil), .noLeader(heardBy: instance, silent: [peer]),
-            .behind(peer, entries: 20_000, bytes: 70 << 20, outlook: nil),
-            .corrupt(instance), .statesDiffer, .stateFills(percent: 85), .stateFills(percent: 100),
-            .diskFull(instance), .diskFills(instance, mebibytes: 90), .diskHangs(instance),
-            .diskSlow(instance, milliseconds: 120),
-            .notCompacted(instance, reason: "no space"), .backupOverdue(since: 0, interval: 3_600_000),
+            .silent([member], outlook: nil), .noLeader(heardBy: member, silent: [member]),
+            .behind(member, entries: 20_000, bytes: 70 << 20, outlook: nil),
+            .corrupt(member), .statesDiffer, .stateFills(percent: 85), .stateFills(percent: 100),
+            .diskFull(member), .diskFills(member, mebibytes: 90), .diskHangs(member),
+            .diskSlow(member, milliseconds: 120),
+            .notCompacted(member, reason: "no space"), .backupOverdue(since: 0, interval: 3_600_000),
             .backupLagging(since: 0), .logWithoutBackup(since: 0),
         ]
         for trouble in troubles { #expect(rules.contains(trouble.cure), "\(trouble)") }
