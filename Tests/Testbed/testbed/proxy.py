@@ -135,7 +135,9 @@ class HTTPProxy(Proxy):
                 request = _read(requests)
                 server.sendall(b"".join(request))
                 response = _read(responses, has_body=not request.head.startswith(b"HEAD "))
-                self._exchanges.append((request, response))
+                # A client sends this in the background, at a time that a test does not control.
+                if not request.head.startswith(b"GET /v1/members "):
+                    self._exchanges.append((request, response))
                 client.sendall(BAD_GATEWAY if self._loses(request, response) else b"".join(response))
 
     def _loses(self, request: Message, response: Message) -> bool:

@@ -100,11 +100,17 @@ export async function listen(handler) {
 export const serve = (handler) =>
   listen((request, response) => handler(request, response.setHeader("Raftd-Version", "1.0.0")));
 
-/** A proxy to the node. `relay(request, response, answer)` passes each response on, and `route` changes the path. */
+/**
+ * A proxy to the node. `relay(request, response, answer)` passes each response on, and `route` changes the path.
+ * It drops the tag of the members, so that no fetch in the background gets among the requests of a test.
+ */
 export function proxy(url, relay, route = (path) => path) {
   return listen((request, response) => {
     const { method, headers } = request;
-    const onward = forward(url + route(request.url), { method, headers }, (answer) => relay(request, response, answer));
+    const onward = forward(url + route(request.url), { method, headers }, (answer) => {
+      delete answer.headers["raftd-members"];
+      relay(request, response, answer);
+    });
     response.on("close", () => onward.destroy());
     request.pipe(onward).on("error", () => response.destroy());
   });

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { Discovery } from "../src/core/discovery.js";
 import { Surveyor } from "../src/core/survey.js";
 import { Client, Unavailable } from "../src/index.js";
-import { inOrder, pass, proxy, until } from "./cluster.js";
+import { inOrder, serve, until } from "./cluster.js";
 import { MockCluster } from "./mock-cluster.js";
 import { seeded } from "./random.js";
 
@@ -148,7 +148,7 @@ test("a restored cluster at a given address replaces the members", async (t) => 
 
 test("a client behind a proxy asks once and learns nothing, and one without learnMembers never asks", async (t) => {
   const { ours, first, put, skip, failure } = await setUp(t);
-  const behindProxy = new Client(await proxy(first.url, pass), PATIENT);
+  const behindProxy = new Client(await serve((...exchange) => first.respond(...exchange)), PATIENT);
   const withoutLearning = new Client(first.url, { ...PATIENT, learnMembers: false });
   for (const client of [behindProxy, behindProxy, withoutLearning]) await put(client).then(() => skip(3600));
   assert.deepEqual(first.paths, [PUT, LIST, PUT, PUT]);

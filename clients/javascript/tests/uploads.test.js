@@ -134,7 +134,7 @@ test("uploads through a proxy that refuses, cuts and stalls are whole, or fail",
     const bytes = Buffer.from(round === 0 ? "0".repeat(size) : noise());
     // Only a source of known size gives up on a hung connection soon: after timeout / addresses.
     const url = await faultyProxy(random, size, /^(string|view|ArrayBuffer|buffer|Blob)/.test(kind));
-    const heap = new Client(...Array(20).fill(url), { timeout: 30 }).heap(name);
+    const heap = new Client(...Array(20).fill(url), { timeout: 30, learnMembers: false }).heap(name);
     const result = await start((source) => heap.write(source), bytes).catch((error) => error);
     if (result instanceof Error) {
       assert.ok(kind in ONE_SHOT && /same bytes|new stream/.test(result.message), `${name}: ${result.stack}`);

@@ -32,10 +32,12 @@ VERSION = {"raftd-version": "0.12.0"}
 
 
 def forward(request: Request, url: str) -> Response:
+    """It drops the tag of the members, so that no fetch in the background gets among the requests of a test."""
     with closing(HTTPConnection(urlsplit(url).netloc, timeout=60)) as connection:
         connection.request(request.method, request.path, request.body or None, request.headers)
         response = connection.getresponse()
-        return Response(response.status, {name.lower(): text for name, text in response.getheaders()}, response.read())
+        headers = {name.lower(): text for name, text in response.getheaders() if name.lower() != "raftd-members"}
+        return Response(response.status, headers, response.read())
 
 
 class _Server(ThreadingHTTPServer):

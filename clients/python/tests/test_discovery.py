@@ -7,7 +7,6 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from contextvars import ContextVar
-from functools import partial
 from random import Random
 from types import SimpleNamespace
 
@@ -15,7 +14,7 @@ import pytest
 from mock_cluster import MockCluster, MockNode
 from raftd import AsyncClient, Client, Unavailable
 from raftd._core.discovery import FIRST_RETRY_SECONDS, LONGEST_RETRY_SECONDS, POLL_SECONDS
-from servers import VERSION, Request, Response, forward, serving
+from servers import VERSION, Request, Response, serving
 from test_forks import in_children
 from testbed.cluster import Cluster
 from testbed.members import join, leave
@@ -156,7 +155,7 @@ def test_a_restored_cluster_at_a_given_address_replaces_the_members(
 
 
 def test_a_client_behind_a_proxy_asks_once_and_learns_nothing(ours: MockCluster, first: MockNode, clock: Clock) -> None:
-    with serving(partial(forward, url=first.url)) as proxy, Client(proxy) as client:
+    with serving(first.respond) as proxy, Client(proxy) as client:
         for _ in range(3):
             put(client)
             clock.now += 3600

@@ -148,10 +148,14 @@ def test_every_kind_of_source_survives_a_faulty_link(node: Node, tmp_path: Path,
         (tmp_path / name).mkdir()
         # Six times the address give an attempt a sixth of the timeout, which keeps stalls short.
         urls = [link.url] * 6
-        with ExitStack() as opened, Client(node.url) as direct, Client(*urls, timeout=18) as blocking:
+        with (
+            ExitStack() as opened,
+            Client(node.url) as direct,
+            Client(*urls, timeout=18, learn_members=False) as blocking,
+        ):
             source = getattr(Sources(content, tmp_path / name, opened), kind)()
             try:
-                async with AsyncClient(*urls, timeout=18) as client:
+                async with AsyncClient(*urls, timeout=18, learn_members=False) as client:
                     write = client.heaps[name].write if is_async else blocking.heaps[name].write
                     stored: Any = await (write(source) if is_async else threaded(write, source))  # type: ignore[misc]
             except Unavailable:
