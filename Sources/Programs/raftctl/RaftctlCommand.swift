@@ -27,8 +27,8 @@ struct RaftctlCommand: ParsableCommand {
             CommandGroup(
                 name: "Cluster",
                 subcommands: [
-                    StatusCommand.self, HealthCommand.self, EventsCommand.self, MembersCommand.self, JoinCommand.self,
-                    LeaveCommand.self, ReplaceCommand.self, TransferCommand.self,
+                    StatusCommand.self, HealthCommand.self, EventsCommand.self, TopCommand.self, MembersCommand.self,
+                    JoinCommand.self, LeaveCommand.self, ReplaceCommand.self, TransferCommand.self,
                 ]),
             CommandGroup(
                 name: "Data",
