@@ -41,6 +41,9 @@ struct LoadConnections {
     /// The connection's next request goes to the next destination.
     mutating func failOver(_ number: Int) { connections[number].failovers += 1 }
 
+    /// The ID of the node that has received the connection's last request.
+    func node(of number: Int) -> String { connections[number].id ?? "" }
+
     /// - Precondition: the connection has no request in flight.
     mutating func client(_ number: Int) -> HTTPClient {
         let place = (number + connections[number].failovers) % destinations.count

@@ -56,11 +56,12 @@ public final class LoadGenerator {
         idle = ArraySlice(0..<plan.connections)
     }
 
-    /// Sets the nodes that receive further requests. It must precede ``start(recordingGaps:)``.
+    /// Sets the nodes that receive further requests. It must precede ``start(recordingGaps:history:)``.
     public func distribute(over destinations: [LoadDestination]) { connections.distribute(over: destinations) }
 
     /// The load runs while the loop does, and stops the loop once all requests are answered.
-    public func start(recordingGaps: Bool) {
+    public func start(recordingGaps: Bool, history: Bool) {
+        result.history = history ? LoadHistory() : nil
         result.gaps = recordingGaps ? [] : nil
         result.intervals = recordingGaps ? [] : nil
         result.startedAt = loop.nowNanoseconds
@@ -141,6 +142,9 @@ public final class LoadGenerator {
                 let isRetried = mayRetry(call, after: answer)
                 result.recordFailure(kind, isRetried: isRetried, at: now)
                 if isRetried { return retry(call) }
+                let elapsed: UInt64 = now - result.startedAt
+                let node: String = connections.node(of: call.connection)
+                result.history?.recordFailure(kind, of: node, at: elapsed) { Self.cause(of: answer) }
             }
             outstanding -= 1
             idle.append(call.connection)
@@ -198,6 +202,17 @@ public final class LoadGenerator {
         if now - lastWriteAt >= 1_000_000 { result.gaps?.append(lastWriteAt..<now) }
         lastWriteAt = now
         while result.timeline.count <= now / LoadResult.intervalNanoseconds { result.timeline.append(0) }
+    }
+
+    private static func cause(of answer: Result<HTTPClientResponse, HTTPClientError>) -> String {
+        switch answer {
+        case .success(let response) where response.status.hundreds == 2: return "the response has unexpected contents"
+        case .success(let response):
+            // discarded: a proxy's error is not JSON
+            let document: JSONValue? = try? JSONParser.parse(response.body)
+            return document?.object?["error"]?.string ?? response.status.reason
+        case .failure(let error): return error.description
+        }
     }
 
     private static func field(_ name: String, of response: HTTPClientResponse) -> String {

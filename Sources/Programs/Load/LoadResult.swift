@@ -30,6 +30,8 @@ public struct LoadResult {
     public var gaps: [Range<UInt64>]?
     /// `nil` unless they were requested.
     public var intervals: [Interval]?
+    /// `nil` unless it was requested.
+    public var history: LoadHistory?
     /// In nanoseconds of `CLOCK_MONOTONIC`, which other processes on this machine can compare with their own times.
     public var startedAt: UInt64 = 0
     /// The number of acknowledged writes in each 100 ms.
@@ -43,6 +45,8 @@ public struct LoadResult {
 
     mutating func recordOperation(latency: UInt64, at time: UInt64) {
         operations.record(latency)
+        let elapsed: UInt64 = time - startedAt
+        history?.recordOperation(latency: latency, at: elapsed)
         updateInterval(at: time) { $0.latencies[LatencyHistogram.rounded(latency), default: 0] += 1 }
     }
 

@@ -27,8 +27,9 @@ def test_no_node_is_taken_for_another_and_the_remedy_is_named(programs, linked_c
     code, output = run(*on_member, "bench", "--count=20", "--to=leader", *at)
     assert code == 69 and "--http-host" in output and f"reaches {here.node_id}" in output
     code, output = run(*on_member, "bench", "--count=20", *at)
-    assert code == 1 and f"load sent to  {here.node_id}\n" in output and f"  checked: {here.node_id}\n" in output
-    assert all(f"not checked: {node.node_id}" in output for node in (leader, other))
+    assert code == 0 and f"load sent to  {here.node_id}\n" in output and "is on node1, node2, node3\n" in output
+    hashed = ", ".join(sorted([leader.node_id, other.node_id]))
+    assert f"by state hash, for lack of a reachable client port: {hashed}\n" in output
     token = ["--token-file", leader.operator_token, "--insecure"]
     code, output = run(*on_member, "get", "key", *token, "--timeout=3", *at)
     assert code == 69 and "--http-host" in output

@@ -1,5 +1,7 @@
 """The report of scripts/loadtest fits its window, with every section and with large numbers."""
 
+from dataclasses import replace
+
 import pytest
 from load_test import report
 from load_test.changes import Change, Resize
@@ -17,7 +19,8 @@ FAULTS = """() => {
     const overflows = element instanceof HTMLElement && element.scrollWidth > element.clientWidth + 1;
     if (isOutside || overflows) faults.push(`does not fit: ${element.outerHTML.slice(0, 100)}`);
   }
-  const labels = [...document.querySelectorAll("svg text")];
+  const labels = [...document.querySelectorAll("svg text")]
+    .filter((label) => getComputedStyle(label).display !== "none");
   for (const [index, label] of labels.entries()) {
     const a = box(label);
     if (Math.min(a.height, a.width * 2) < 12) faults.push(`too small: ${label.textContent}`);
@@ -68,4 +71,27 @@ def test_nothing_scrolls_sideways_shrinks_or_overlaps(
         page = context.new_page()
         page.set_content(report.page(full_results(first_rate, steps)))
         assert page.get_by_role("img").count() == 5
+        assert page.evaluate(FAULTS) == []
+
+
+@pytest.mark.parametrize("width", [400, 810, 1280])
+def test_crowded_events_and_long_errors_of_a_running_cluster_fit(browser: Browser, width: int, random) -> None:
+    results = full_results(500, 0)
+    results.failover = results.resize = None
+    for number in range(6):
+        kinds = random.choices(["added", "promoted", "removed", "elected", "failed"], k=number * 3)
+        marks = [{"kind": kind, "id": f"{number}-{place}"} for place, kind in enumerate(kinds)]
+        for mark in marks:
+            member = random.choice(["n1", "node4", "raftd-production-12"])
+            mark |= {"at_ms": random.uniform(0, 6000), "member": member, "message": f"added {results.endpoints}"}
+        failure = {"at_ms": 10, "until_ms": 5000, "count": 1_234_567, "node": "raftd-production-12"}
+        failure |= {"kind": "504 outcome_unknown", "cause": f"there is no leader among {results.endpoints}"}
+        history = {"p99s_ms": [None, *[2.5] * 59], "failures": [failure], "marks": marks, "marks_error": None}
+        trace = Trace(results.started_at_ns + number * 40 * 10**9, history=history)
+        results.steps.append(replace(step(500 << number), trace=trace))
+    with browser.new_context(viewport={"width": width, "height": 800}) as context:
+        page = context.new_page()
+        page.set_content(report.page(results))
+        assert page.get_by_role("img").count() == 4
+        assert (page.locator("text.flag:visible").count() > 0) == (width > 800)
         assert page.evaluate(FAULTS) == []

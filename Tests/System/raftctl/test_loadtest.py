@@ -77,7 +77,7 @@ def test_a_running_cluster_is_verified_and_keeps_only_its_own_keys(member):
     assert [step["rate"] for step in results["steps"]] == [100, 200]
     assert 0 < results["verified_writes"] <= sum(step["keys_deleted"] for step in results["steps"])
     assert f"Verified all {results['verified_writes']} acknowledged writes on node1" in output
-    assert charts(report) == ["Throughput", "Latency"]
+    assert charts(report) == ["Throughput", "Latency", "Writes over time", "Latency over time"]
     assert not re.search(r"<script|src=|href=|url\(", report)
     assert keys(member) == ["bench/00000001"] and api(member).get("bench/00000001").text == "mine"
 

@@ -15,6 +15,10 @@ MAX_TICK_LABELS = 7
 MAX_DOTS = 30
 MIN_BAND_PERCENT = 0.3
 """Keeps a short range visible."""
+ROW_HEIGHT = 16
+FLAG_ROWS = 5
+CHARACTER_PERCENT = 1.15
+"""The width of a character in the narrowest chart in which the style sheet shows the labels of flags."""
 
 
 @dataclass(frozen=True)
@@ -62,7 +66,27 @@ class Mark:
     end: float | None = None
 
 
-def chart(title: str, x: Axis, y: Axis, lines: list[Line], marks: Sequence[Mark] = (), columns: int = 1) -> str:
+@dataclass(frozen=True)
+class Flag:
+    """A vertical line among any number of others. Its label is omitted if there is no space for it."""
+
+    label: str
+    style: str
+    """A CSS class."""
+    legend: str
+    """The name of all flags of this style."""
+    at: float
+
+
+def chart(
+    title: str,
+    x: Axis,
+    y: Axis,
+    lines: list[Line],
+    marks: Sequence[Mark] = (),
+    columns: int = 1,
+    flags: Sequence[Flag] = (),
+) -> str:
     """`columns` is the width in the report's grid."""
     parts = []
     legend = [f'<span class="{line.style}">{line.name}</span>' for line in lines]
@@ -76,10 +100,36 @@ def chart(title: str, x: Axis, y: Axis, lines: list[Line], marks: Sequence[Mark]
     parts += _events([mark for mark in marks if mark.end is None], x) + _axes(x, y)
     for line in lines:
         parts += _line(line, x, y)
+    drawn, rows = _flags(flags, x)
+    parts += drawn
+    legend += [f'<span class="{flag.style}">{flag.legend}</span>' for flag in flags]
+    headroom = f' style="--headroom: {ROW_HEIGHT * (rows - 2)}px"' if rows > 2 else ""
     return (
         f'<figure class="columns-{columns}"><figcaption><h2>{title}</h2>{"".join(dict.fromkeys(legend))}</figcaption>'
-        f'<svg width="100%" height="{HEIGHT}" role="img" aria-label="{title}">{"".join(parts)}</svg></figure>'
+        f'<svg width="100%" height="{HEIGHT}" role="img" aria-label="{title}"{headroom}>{"".join(parts)}</svg></figure>'
     )
+
+
+def _flags(flags: Sequence[Flag], x: Axis) -> tuple[list[str], int]:
+    """Puts each label into the lowest row with space beside its line. Also returns the number of rows in use."""
+    lines, labels = [], []
+    taken: list[tuple[int, float, float]] = []
+    for flag in flags:
+        at = x.place(flag.at, 0, 100)
+        width = CHARACTER_PERCENT * (len(flag.label) + 1)
+        line = f'<line x1="{at}%" x2="{at}%" y1="{TOP}" y2="{BOTTOM}"/>'
+        places = [(row, *side) for row in range(FLAG_ROWS) for side in [(at - width, at), (at, at + width)]]
+        for row, left, right in places:
+            is_free = all(row != other or right <= start or end <= left for other, start, end in taken)
+            if is_free and left >= 0 and right <= 100:
+                taken.append((row, left, right))
+                baseline = TOP - 12 - ROW_HEIGHT * row
+                side = 'dx="4"' if left == at else 'dx="-4" text-anchor="end"'
+                line += f'<line class="pole" x1="{at}%" x2="{at}%" y1="{baseline - 10}" y2="{TOP}"/>'
+                labels.append(f'<text class="flag {flag.style}" x="{at}%" y="{baseline}" {side}>{flag.label}</text>')
+                break
+        lines.append(f'<g class="flag {flag.style}">{line}</g>')
+    return lines + labels, max((row + 1 for row, _, _ in taken), default=0)
 
 
 def _events(marks: list[Mark], x: Axis) -> list[str]:
@@ -87,7 +137,7 @@ def _events(marks: list[Mark], x: Axis) -> list[str]:
     parts = []
     for number, mark in enumerate(marks):
         at = f"{x.place(mark.start, 0, 100)}%"
-        baseline = TOP - 12 - 16 * (number % 2)
+        baseline = TOP - 12 - ROW_HEIGHT * (number % 2)
         indent = {"start": 5, "middle": 0, "end": -5}[mark.style]
         top = baseline - 10 if indent else baseline + 4
         parts.append(f'<line class="event" x1="{at}" x2="{at}" y1="{top}" y2="{BOTTOM}"/>')

@@ -70,8 +70,10 @@ class Driver:
             rate = self.results.search.next_rate(self._options.start, MAX_OPERATIONS // self._options.duration)
             if rate is None:
                 return
-            step = self._measure(endpoints, rate)
+            step = self._measure(endpoints, rate, *(["--history"] if self._options.endpoints else []))
             self.results.steps.append(step)
+            # The given nodes may leave the cluster.
+            endpoints = ",".join(step.trace.history.get("endpoints", [])) or endpoints
             print(f"{step}  {'grows' if step.backlog.grows else 'steady'}", flush=True)
 
     def fail_over(self, cluster: Cluster) -> None:

@@ -1,10 +1,9 @@
 """The report: one HTML file without scripts or external resources."""
 
 import math
-from collections.abc import Sequence
 from html import escape
 
-from . import changes
+from . import changes, history_report
 from .backlog import INTERVALS_PER_SECOND
 from .changes import Resize
 from .charts import LEFT, Axis, Line, Mark, chart
@@ -12,6 +11,7 @@ from .failover import Kill
 from .results import Results
 from .search import RESERVE, Search
 from .steps import COLUMNS, Step
+from .tables import table
 from .workload import Workload
 
 TIME_TITLE = "seconds since the load began"
@@ -25,7 +25,7 @@ h2 { font-size: 1.1rem }
 .charts, table { margin: 2rem 0 1rem }
 .columns-2 { grid-column: 1 / -1 }
 svg { overflow: visible }
-figure > svg { width: calc(100% - var(--left) - 20px); margin-left: var(--left) }
+figure > svg { width: calc(100% - var(--left) - 20px); margin: var(--headroom, 0) 0 0 var(--left) }
 figcaption { display: flex; flex-wrap: wrap; gap: 0 1rem; align-items: baseline }
 figcaption span::before { content: ""; display: inline-block; width: 1rem; margin: .3rem; border-top: 2px solid }
 text, circle { fill: currentColor; font-size: 13px }
@@ -38,16 +38,26 @@ polyline { fill: none; stroke: currentColor; stroke-width: 2; vector-effect: non
 .failover { color: #d33 }
 .change { color: #2a9d5c }
 .longest { color: #808080 }
+.leave { color: #a855d6 }
+.election { color: #a68a00 }
+.flag line { stroke: currentColor; stroke-width: 1.5; stroke-dasharray: 4 2 }
+text.flag { stroke: Canvas; stroke-width: 4; paint-order: stroke }
+.listing table, h2 + table { margin: .5rem 0 2rem }
+.listing td { vertical-align: top }
+.listing th:last-child { width: 100% }
 rect.band { fill: currentColor; opacity: .3 }
 figcaption .band::before { border-top-width: 10px; margin-block: 0; opacity: .4 }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums }
 th, td { padding: .3rem .5rem; border-bottom: 1px solid #8884; text-align: right; white-space: nowrap }
 .text { text-align: left; white-space: normal }
+.listing .text:not(:last-child) { white-space: nowrap }
 @media (max-width: 800px) {
   tr { display: grid; grid-template-columns: repeat(var(--numbers), 1fr); border-bottom: 1px solid #8884 }
   th, td { padding: .1rem; border: 0; font-size: .75rem; white-space: normal; overflow-wrap: normal }
-  th.text { display: none }
+  th.text, text.flag, .flag .pole { display: none }
+  figure > svg { --headroom: 0 !important }
   td.text { grid-column: 1 / -1 }
+  .listing td.text:nth-child(n) { white-space: normal; overflow-wrap: anywhere }
   td.text::before { content: attr(data-label) ": "; color: #808080 }
 }
 """
@@ -58,6 +68,7 @@ def page(results: Results) -> str:
     charts = _load_charts(results.search, results.workload.unit) if results.steps else []
     if results.failover and results.kill:
         charts.append(_failover_chart(results.failover, results.kill, results.workload))
+    history = results.history
     return f"""<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -72,6 +83,7 @@ def page(results: Results) -> str:
 <ul>{"".join(f"<li>{escape(finding)}</li>" for finding in results.findings)}</ul>
 <div class="charts">{"".join(charts)}</div>
 {_resize_section(results.resize, results.workload) if results.resize else ""}
+{history_report.section(history, results.workload, results.clock(history.steps[0])) if history else ""}
 {_steps_table(results)}
 <p>A step is sustained if its backlog does not grow, apart from one stall, and its rate is at least {RESERVE * 100:g} %
 below the throughput in the slowest fifth of any overloaded step. Latency counts from the time when an operation was
@@ -145,7 +157,7 @@ def _resize_section(resize: Resize, workload: Workload) -> str:
         chart("Latency during the resize", time, _axis("ms, per 100 ms", [latency]), [latency], marks, columns=2),
     ]
     return f"""<div class="charts">{"".join(charts)}</div>
-{_table(["change", *changes.COLUMNS], resize.rows, numbers=changes.COLUMNS)}
+{table(["change", *changes.COLUMNS], resize.rows, numbers=changes.COLUMNS)}
 <p>A change lasts until every member knows the new voters and their leader. Its other figures cover the time until the
 next change. Clients retry at another member for up to 10 s, which counts as latency.</p>"""
 
@@ -178,9 +190,9 @@ def _steps_table(results: Results) -> str:
     ]
     for step, outcome in [*outcomes, *others]:
         if step:
-            nodes = [", ".join(sorted(step.result.get(field) or ["none"])) for field in ("loaded", "checked")]
+            nodes = [", ".join(sorted(step.result["loaded"])) or "none", step.verified_nodes or "none"]
             rows.append([*step.cells, *nodes, step.result["stopped"] or outcome])
-    return _table([*COLUMNS, "loaded", "checked", "result"], rows, numbers=COLUMNS)
+    return table([*COLUMNS, "loaded", "checked", "result"], rows, numbers=COLUMNS)
 
 
 def _outcome(step: Step, search: Search) -> str:
@@ -191,15 +203,3 @@ def _outcome(step: Step, search: Search) -> str:
     if not search.is_sustained(step):
         return "no reserve"
     return "sustained, misses the objective" if search.max_p99 and not search.meets_objective(step) else "sustained"
-
-
-def _table(columns: list[str], rows: list[list[str]], numbers: Sequence[str]) -> str:
-    """On a narrow screen, the columns of `numbers` share a line, and each other cell gets its own."""
-    attributes = ["" if column in numbers else f' class="text" data-label="{column}"' for column in columns]
-
-    def row(tag: str, cells: list[str]) -> str:
-        parts = (f"<{tag}{more}>{escape(cell)}</{tag}>" for more, cell in zip(attributes, cells, strict=True))
-        return f"<tr>{''.join(parts)}</tr>\n"
-
-    body = row("th", columns) + "".join(row("td", cells) for cells in rows)
-    return f'<table style="--numbers: {len(numbers)}">{body}</table>'

@@ -1,11 +1,13 @@
 """The measurements of a load test, and the conclusions from them."""
 
+import time
 from dataclasses import asdict, dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from .changes import Resize
 from .failover import Kill
+from .history import History
 from .search import RESERVE, Search
 from .steps import Step
 from .workload import Workload
@@ -22,6 +24,7 @@ class Results:
     max_p99: float | None
     """The latency objective, in milliseconds."""
     started: datetime = field(default_factory=lambda: datetime.now().astimezone())
+    started_at_ns: int = field(default_factory=time.monotonic_ns)
     steps: list[Step] = field(default_factory=list)
     """The steps that passed, in the order in which they ran."""
     failover: Step | None = None
@@ -34,6 +37,16 @@ class Results:
     @property
     def search(self) -> Search:
         return Search(self.steps, self.max_p99)
+
+    @property
+    def history(self) -> History | None:
+        """Only a test of a running cluster has one."""
+        steps = [step for step in [*self.steps, self.failed] if step and step.trace.history]
+        return History(steps) if steps else None
+
+    def clock(self, step: Step) -> datetime:
+        """The time at which the load of a step with a trace began."""
+        return self.started + timedelta(microseconds=(step.trace.started_at_ns - self.started_at_ns) / 1000)
 
     @property
     def saturation(self) -> float | None:
@@ -69,16 +82,24 @@ class Results:
                 f"{baseline.gap_text} ms before the changes. Failed requests: {resize.step.errors:,}. "
                 f"Retries: {sum(resize.step.result['retries'].values()):,}."
             )
+        if history := self.history:
+            lines += history.findings
         return lines if self.problems else lines + self._verification
 
     @property
     def _verification(self) -> list[str]:
         """Each step verifies its writes on the nodes that are members at its end."""
-        memberships = dict.fromkeys(", ".join(sorted(step.result["checked"])) for step in self.passed)
+        memberships = dict.fromkeys(step.verified_nodes for step in self.passed)
         lines = [
             f"Verified all {self.verified_writes:,} acknowledged writes on {', then on '.join(memberships)}, "
             f"and deleted their {self.workload.data}."
         ]
+        if hashed := sorted({node for step in self.passed for node in step.result.get("checked_by_hash", [])}):
+            loaded = sorted({node for step in self.passed for node in step.result["loaded"]})
+            lines.append(
+                f"Sent the load to {', '.join(loaded)}. Verified {', '.join(hashed)} by comparing state hashes, for "
+                "lack of a client port that this machine can reach."
+            )
         if skipped := dict.fromkeys(node for step in self.passed for node in step.result.get("skipped", [])):
             lines.append(f"Skipped: {', '.join(skipped)}.")
         return lines
@@ -128,6 +149,7 @@ class Results:
     @property
     def json(self) -> dict[str, Any]:
         search = self.search
+        history = self.history
         by_rate = sorted(self.steps, key=lambda step: step.offered)
         return {
             "started": self.started.isoformat(timespec="seconds"),
@@ -147,6 +169,7 @@ class Results:
             "steps": [step.result | {"sustained": search.is_sustained(step)} for step in by_rate],
             "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
             "resize": self.resize and self.resize.json,
+            "history": history and {"began": self.clock(history.steps[0]).isoformat()} | history.json,
             "failed_step": self.failed and self.failed.result,
         }
 

@@ -20,7 +20,7 @@ MILLISECONDS_BY_UNIT = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86
 
 @dataclass(frozen=True)
 class Trace:
-    """The fields that `raftctl bench --gaps` adds. They are too large for the JSON results."""
+    """The fields that `raftctl bench` adds with --gaps or --history. They are too large for the JSON results."""
 
     started_at_ns: int = 0
     """Of `time.monotonic_ns`. The other times count from it."""
@@ -28,6 +28,8 @@ class Trace:
     """The start and end of each time of at least 1 ms without an acknowledged write."""
     intervals: list[dict[str, Any]] = field(default_factory=list)
     """For each 100 ms: `latencies_ns`, as pairs of a latency and its count, `failed` and `retried`."""
+    history: dict[str, Any] = field(default_factory=dict)
+    """`p99s_ms` for each 100 ms, `failures`, the timeline's `marks` or `marks_error`, and the members' `endpoints`."""
 
 
 @dataclass(frozen=True)
@@ -70,6 +72,13 @@ class Step:
     @property
     def leaves_data(self) -> bool:
         return any(count for name, count in self.result.items() if name.endswith("_left"))
+
+    @property
+    def verified_nodes(self) -> str:
+        """Such as `node1, node2 (by state hash)`. Empty without a verification."""
+        hashed = self.result.get("checked_by_hash", [])
+        nodes = sorted(self.result.get("checked", []), key=lambda node: (node in hashed, node))
+        return ", ".join(f"{node} (by state hash)" if node in hashed else node for node in nodes)
 
     @property
     def cells(self) -> list[str]:

@@ -22,6 +22,9 @@ struct BenchCommand: ClusterCommand {
             A node that joins during the run gets a share of the load, and one that leaves loses its share. The check \
             covers the members at the end. SIGUSR1 ends the load early, and the check follows.
 
+            A member whose client port is out of reach gets no load, and is verified by its state hash, which takes up \
+            to 10 s more.
+
             The data stays unless you give --cleanup. A run that fills the cluster stops, and deletes what it has written.
 
             Exit status 1 if a node cannot be checked, an acknowledged write is missing, duplicated or out of order, a \
@@ -86,6 +89,10 @@ struct BenchCommand: ClusterCommand {
     @Flag(help: .private)
     var gaps: Bool = false
 
+    /// For `scripts/loadtest`: adds a ``BenchHistory`` and the start time to the JSON output.
+    @Flag(help: .private)
+    var history: Bool = false
+
     func validate() throws {
         guard (1...10_000).contains(connections) else {
             throw ValidationError("--connections must be 1 to 10000")
@@ -127,7 +134,8 @@ struct BenchCommand: ClusterCommand {
         defer { interruption.end() }
         let earlyEnd = try SignalWatcher(on: nodes.loop, signal: SIGUSR1, generator.stop)
         defer { earlyEnd.close() }
-        members.run(generator, recordingGaps: gaps)
+        let startedAt: UInt64 = Moment.unixMilliseconds
+        members.run(generator, recordingGaps: gaps, history: history)
         var result = generator.result
         result.leaderChanges = members.monitor.leaderChanges
 
@@ -136,6 +144,8 @@ struct BenchCommand: ClusterCommand {
         let checker = WriteCheck(nodes: nodes, members: members, interruption: interruption)
         let check = skipCheck || isFull ? nil : checker.run(data)
         var problems = problems(of: result)
+        // Each deletion would first try the address of a leader that has left.
+        client.forgetClientAddresses()
         do {
             if cleanup || isFull { try data.delete(includingEarlierRuns: cleanup) }
         } catch let failure as ToolFailure {
@@ -143,10 +153,13 @@ struct BenchCommand: ClusterCommand {
                 "cannot delete the \(kind.itemNoun)s: \(failure.message). Retry with `\(data.cleanupCommand)`")
         }
 
+        let course: BenchHistory? = result.history.map {
+            BenchHistory($0, startedAt: startedAt, members: members, nodes: nodes)
+        }
         let report = BenchReport(
             workload: kind, plan: plan, result: result, check: check,
             loaded: generator.loaded, data: data,
-            isInterrupted: interruption.isReceived, showsTimeline: timeline)
+            isInterrupted: interruption.isReceived, showsTimeline: timeline, history: course)
         StandardIO.endProgress()
         Console.say(cluster.output == .json ? report.json : report.text)
         for problem in problems { Console.complain(problem) }

@@ -4,6 +4,18 @@ import Transport
 
 /// The members of the cluster during a load: those that receive it, and those that are checked at the end.
 final class BenchMembers {
+    /// The members at one moment. One that is down keeps its last address, at which the check waits for it.
+    struct Roster {
+        /// Client addresses.
+        let reachable: [AdvertisedAddress]
+        /// The addresses of the members that report their status, but whose client ports are out of reach.
+        let statusOnly: [AdvertisedAddress]
+        /// The other members, each with the reason.
+        let unreachable: [String]
+        /// The IDs of those that have left.
+        let left: [String]
+    }
+
     /// The pause between two attempts to reach a new member.
     private static let lookupNanoseconds: UInt64 = 250_000_000
 
@@ -13,24 +25,30 @@ final class BenchMembers {
     private var latest: BenchNodes
     /// The members that have been reachable, even if they are down now.
     private var reached: [BenchNodes.Node] = []
+    /// The last address of each member that has reported only its status.
+    private var statusOnly: [String: AdvertisedAddress] = [:]
     /// The members whose share of the load is decided.
     private var settled: Set<String> = []
     private var loaded: [AdvertisedAddress] = []
     private var everMembers: Set<String> = []
     private var nextLookup: UInt64 = 0
 
-    /// Warns of each member that is unreachable.
+    /// Warns of each member that is unreachable, unless it is so by its configuration and another can receive the load.
     /// - Throws: if no member can receive the load.
     init(_ client: ClusterClient, target: LoadTarget, endpoints: String) throws(ToolFailure) {
         self.client = client
         self.target = target
         monitor = ClusterMonitor(client.nodes)
         latest = try Self.find(client, monitor)
-        reached = latest.reachable
+        remember(latest)
         everMembers = Set(monitor.memberIDs)
         settled = everMembers
-        let action: String = balanced.isEmpty ? "load or check" : "check"
-        for member in latest.unreachable { Console.complain("warning: cannot \(action) \(member.text)") }
+        let hasTarget: Bool = latest.reachable.contains { target.includes(role: $0.role) }
+        for member in latest.unreachable where !(hasTarget && latest.confined.contains(member.id)) {
+            let isBalanced: Bool = balanced.contains { $0.id == member.id }
+            let action: String = statusOnly[member.id] == nil ? "load or check" : isBalanced ? "read" : "load"
+            Console.complain("warning: cannot \(action) \(member.text)")
+        }
         loaded = try permitted(among: latest.reachable)
         guard !loaded.isEmpty else {
             let role = target == .all ? "" : " and matches --to \(target.rawValue)"
@@ -43,11 +61,11 @@ final class BenchMembers {
     }
 
     /// Runs the load to its end, and redistributes it when a node joins or leaves.
-    func run(_ generator: LoadGenerator, recordingGaps: Bool) {
+    func run(_ generator: LoadGenerator, recordingGaps: Bool, history: Bool) {
         generator.onFailure = monitor.ask
         distribute(generator)
         monitor.start()
-        generator.start(recordingGaps: recordingGaps)
+        generator.start(recordingGaps: recordingGaps, history: history)
         while generator.isRunning {
             let members = Set(monitor.memberIDs)
             everMembers.formUnion(members)
@@ -65,16 +83,23 @@ final class BenchMembers {
         monitor.stop()
     }
 
-    /// The present members, and the IDs of those that have left. A member that is down keeps its last address, at which
-    /// the check waits for it.
-    func toCheck() -> (reachable: [AdvertisedAddress], unreachable: [String], left: [String]) {
+    /// Looks the members up again.
+    func toCheck() -> Roster {
         refresh()
+        return roster
+    }
+
+    /// As of the last lookup.
+    var roster: Roster {
         let members = monitor.memberIDs
         let reachable = reached.map(\.address).filter { members.contains($0.id) }
-        let unreachable = members.filter { id in !reachable.contains { $0.id == id } }.map { id in
+        let others: [String] = members.filter { id in !reachable.contains { $0.id == id } }
+        let unreachable: [String] = others.filter { statusOnly[$0] == nil }.map { id in
             latest.unreachable.first { $0.id == id }?.text ?? "\(id) (it has not responded)"
         }
-        return (reachable, unreachable, everMembers.subtracting(members).sorted())
+        return Roster(
+            reachable: reachable, statusOnly: others.compactMap { statusOnly[$0] }, unreachable: unreachable,
+            left: everMembers.subtracting(members).sorted())
     }
 
     private static func find(_ client: ClusterClient, _ monitor: ClusterMonitor) throws(ToolFailure) -> BenchNodes {
@@ -88,6 +113,11 @@ final class BenchMembers {
         // discarded: the members of the last lookup stay, and the check reports those that it cannot reach
         guard let found = try? Self.find(client, monitor) else { return }
         latest = found
+        remember(found)
+    }
+
+    private func remember(_ found: BenchNodes) {
+        for node in found.statusOnly { statusOnly[node.id] = node.address }
         reached = (found.reachable + reached.filter { old in !found.reachable.contains { $0.id == old.id } })
             .sorted { $0.id < $1.id }
     }
@@ -95,6 +125,7 @@ final class BenchMembers {
     private func admitNewMembers(to generator: LoadGenerator) {
         refresh()
         nextLookup = Moment.now + Self.lookupNanoseconds
+        settled.formUnion(latest.statusOnly.filter { $0.isReady && latest.confined.contains($0.id) }.map(\.id))
         let new = latest.reachable.filter { $0.isReady && !settled.contains($0.id) }
         guard !new.isEmpty else { return }
         // discarded: the token must not go to these nodes, which the check then reports

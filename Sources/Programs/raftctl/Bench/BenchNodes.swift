@@ -20,7 +20,11 @@ struct BenchNodes {
     private(set) var reachable: [Node] = []
     /// The other members. The text has the ID and the reason.
     private(set) var unreachable: [(id: String, text: String)] = []
-    /// Those of the others that share their address, as that of a load balancer. They get load, but cannot be checked.
+    /// Those of the others that report their status, with the address at which they do. They can be checked by hash.
+    private(set) var statusOnly: [Node] = []
+    /// The IDs of those of them that have no client port, or serve clients only on their own hosts.
+    private(set) var confined: Set<String> = []
+    /// Those of the others that share their address, as that of a load balancer. They get load, but cannot be read.
     private(set) var balanced: [AdvertisedAddress] = []
 
     /// - Throws: if an address leads to another cluster.
@@ -37,7 +41,12 @@ struct BenchNodes {
             case .success(let node): reachable.append(node)
             case .failure(let failure):
                 unreachable.append((id, "\(id) (\(failure.message))"))
-                guard let address = member.status?.clientAddress, !address.isHostOnly else { continue }
+                guard let status = member.status else { continue }
+                statusOnly.append(Node(AdvertisedAddress(id: id, endpoint: member.endpoint), status))
+                guard let address = status.clientAddress, !address.isHostOnly else {
+                    confined.insert(id)
+                    continue
+                }
                 let sharers: Int = members.count { $0.status?.clientAddress?.endpoint == address.endpoint }
                 if sharers > 1 { balanced.append(address) }
             }

@@ -12,6 +12,7 @@ struct BenchReport {
     let data: any BenchData
     let isInterrupted: Bool
     let showsTimeline: Bool
+    let history: BenchHistory?
 
     private static let percentiles: [(name: String, fraction: Double)] = [
         ("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("p99.99", 0.9999),
@@ -50,7 +51,12 @@ struct BenchReport {
         lines.append("leader changes seen: \(result.leaderChanges)")
         lines.append("load sent to  \(loaded.joined(separator: ", "))")
         lines += data.tallies.map { Self.row("\($0.noun)s", $0.text(cleanupCommand: data.cleanupCommand)) }
-        if let check { lines += describe(check) + check.skipped.map { "  skipped: \($0)" } }
+        if let check {
+            lines += describe(check)
+            let hashed: String = check.checkedByHash.joined(separator: ", ")
+            if !hashed.isEmpty { lines.append("  by state hash, for lack of a reachable client port: \(hashed)") }
+            lines += check.skipped.map { "  skipped: \($0)" }
+        }
         if isInterrupted, check == nil { lines.append("check         skipped: the run was interrupted") }
         return lines.joined(separator: "\n")
     }
@@ -110,6 +116,7 @@ struct BenchReport {
             pair("nodes_checked", check.checked.count, &writer)
             pair("nodes_unreachable", check.unreachable.count, &writer)
             pair("checked", .array(check.checked.map(JSONValue.string)), &writer)
+            pair("checked_by_hash", .array(check.checkedByHash.map(JSONValue.string)), &writer)
             pair("not_checked", .array(check.unreachable.map(JSONValue.string)), &writer)
             pair("skipped", .array(check.skipped.map(JSONValue.string)), &writer)
         }
@@ -121,8 +128,9 @@ struct BenchReport {
         pair("stopped", stopReason, &writer)
         pair("longest_gap_ms", Double(result.longestGap.count) / 1_000_000, &writer)
         pair("longest_gap_at_ms", Double(result.longestGap.lowerBound) / 1_000_000, &writer)
+        if result.gaps != nil || history != nil { pair("started_at_ns", JSONValue(result.startedAt), &writer) }
+        if let history { pair("history", history.document, &writer) }
         if let gaps = result.gaps {
-            pair("started_at_ns", JSONValue(result.startedAt), &writer)
             pair("gaps_ns", .array(gaps.map { .array([JSONValue($0.lowerBound), JSONValue($0.upperBound)]) }), &writer)
         }
         if let intervals = result.intervals { pair("intervals", .array(intervals.map(Self.document)), &writer) }

@@ -6,6 +6,8 @@ import Transport
 final class ClusterMonitor {
     private let nodes: NodeClients
     private var clients: [Endpoint: HTTPClient] = [:]
+    /// The first endpoint at which each node has responded.
+    private var firstEndpoints: [String: Endpoint] = [:]
     private var timer: Timer?
     private var leader: (term: UInt64, id: String)?
     private(set) var leaderChanges = 0
@@ -17,11 +19,15 @@ final class ClusterMonitor {
     /// A standalone node lists no members, but is one.
     var memberIDs: [String] { newest.map { Set($0.memberAddresses.map(\.id) + [$0.nodeID]).sorted() } ?? [] }
 
+    /// Those of the present members that have responded.
+    var endpoints: [Endpoint] { memberIDs.compactMap { firstEndpoints[$0] } }
+
     /// Takes the members' statuses, and asks those that have responded from now on.
     func follow(_ members: [FoundMember]) {
         for member in members {
             guard let status = member.status else { continue }
             note(status)
+            if firstEndpoints[status.nodeID] == nil { firstEndpoints[status.nodeID] = member.endpoint }
             if clients[member.endpoint] == nil { clients[member.endpoint] = nodes.client(at: member.endpoint) }
         }
     }
