@@ -5,8 +5,8 @@ const VISIBLE_EVENTS = 5;
 /** From 0 for a routine step to 4 for an error. */
 function importanceOf({ level, id, message }) {
   if (level !== "info") return level === "warning" ? 3 : 4;
-  // Only changes of members have an ID. A new learner is usually promoted next.
-  if (id) return id.startsWith("added") ? 1 : 2;
+  // Only changes of members have an ID. A request is followed by its result, and a new learner is usually promoted.
+  if (id) return id.startsWith("added") || message.includes(", asked by ") ? 1 : 2;
   return /^leader in term|^the leader .* is down|^shutting down| again$/.test(message) ? 2 : 0;
 }
 
