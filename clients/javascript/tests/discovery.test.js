@@ -196,7 +196,7 @@ test("a failed fetch is retried with backoff", async (t) => {
   }
 });
 
-test("a client with only a watch follows the members", async (t) => {
+test("a client with only a watch follows the members, even if its first fetch fails", async (t) => {
   const { ours, first, fetches, skip } = await setUp(t);
   const feed = new Client(first.url, PATIENT).watch("key");
   const changes = feed[Symbol.asyncIterator]();
@@ -207,13 +207,17 @@ test("a client with only a watch follows the members", async (t) => {
     assert.equal((await next).value.revision, revision);
     await fetches();
   };
+  first.onList = (response) => response.writeHead(503).end();
   await deliver(first, 1);
-  const newest = await ours.add();
+  first.onList = undefined;
   skip(30);
   await deliver(first, 2);
+  const newest = await ours.add();
+  skip(30);
+  await deliver(first, 3);
   for (const node of ours.members.slice(0, -1)) ours.remove(node);
   first.watches[0].end();
-  await deliver(newest, 3);
+  await deliver(newest, 4);
   feed.close();
 });
 

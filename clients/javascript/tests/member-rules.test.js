@@ -97,6 +97,10 @@ test("a malformed address is skipped", async () => {
   assert.deepEqual(found.learned, ["http://db3:1"]);
 });
 
+test("a node without an address yet is not taken for a proxy", async () => {
+  await assert.rejects(rules("http://db1:1").members(listing([null, "db2:1"]), "http://db1:1"), /not announced/);
+});
+
 test("an address with a path is a proxy", async () => {
   const proxy = "http://db1:1/raftd";
   assert.equal(await rules(proxy).members(listing(["db1:1", "db2:1"]), proxy), undefined);

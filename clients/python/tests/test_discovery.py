@@ -209,6 +209,24 @@ def test_a_failed_fetch_is_retried_with_backoff(
         assert first.paths.count(LIST) == fetches
 
 
+def test_a_stream_retries_a_failed_fetch_and_polls_except_at_a_proxy(first: MockNode, clock: Clock) -> None:
+    def fetches(url: str) -> int:
+        first.requests = []
+        first.list_response = Response(503, VERSION)
+        with Client(url) as client:
+            put(client)
+            first.list_response = None
+            cluster = client._transport.cluster
+            for seconds in (0, FIRST_RETRY_SECONDS, 0, POLL_SECONDS, 0):
+                clock.now += seconds
+                cluster.streamed(cluster._nodes.next(), {})
+                join_fetches()
+        return first.paths.count(LIST)
+
+    with serving(first.respond) as proxy:
+        assert (fetches(first.url), fetches(proxy)) == (3, 2)
+
+
 def test_neither_calls_nor_close_wait_for_a_fetch(first: MockNode) -> None:
     is_asked, may_respond = threading.Event(), threading.Event()
 

@@ -103,6 +103,11 @@ def test_a_malformed_address_is_skipped(address: object) -> None:
     assert found and found.learned == ("http://db3:1",)
 
 
+def test_a_node_without_an_address_yet_is_not_taken_for_a_proxy() -> None:
+    with pytest.raises(LookupError, match="not announced"):
+        rules("http://db1:1").members(listing(None, "db2:1"), "http://db1:1", None)
+
+
 def test_an_address_with_a_path_is_a_proxy() -> None:
     assert rules("http://db1:1/raftd").members(listing("db1:1", "db2:1"), "http://db1:1/raftd", None) is None
 

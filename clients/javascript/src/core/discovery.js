@@ -28,6 +28,8 @@ export class Discovery {
   #members;
   /** @type {Map<string, { at: number, pause: number }>} By address and tag, after a fetch that gave no newer list. */
   #retries = new Map();
+  /** @type {Set<string>} The addresses from which nothing could be learned at their last fetch. */
+  #proxies = new Set();
   #isRunning = false;
   #isFirst = true;
   /** By `performance.now()`. */
@@ -61,7 +63,7 @@ export class Discovery {
    */
   streamed(node, authorization) {
     const now = performance.now();
-    if (now < this.#pollAt || !(node.isLearned || this.#members?.listed.includes(node.url))) return undefined;
+    if (now < this.#pollAt || this.#proxies.has(node.url)) return undefined;
     this.#pollAt = now + POLL_MILLISECONDS;
     return this.#start(node, "", authorization);
   }
@@ -85,7 +87,11 @@ export class Discovery {
     const known = this.#members;
     const rules = new Rules(this.#given, (url) => this.#credentials.token === undefined || maySendToken(url), resolve);
     const found = await rules.members(answer.json, source.url, known);
-    if (!found) return this.#postpone(source, tag, { isFinal: tag !== "" });
+    if (!found) {
+      this.#proxies.add(source.url);
+      return this.#postpone(source, tag, { isFinal: tag !== "" });
+    }
+    this.#proxies.delete(source.url);
     if (found.clusterId !== known?.clusterId || found.index > known.index) {
       adopt(this.#nodes, found);
       this.#members = found;
@@ -111,6 +117,7 @@ export class Discovery {
     const pause = Math.min(Math.max(2 * lastPause, FIRST_RETRY_MILLISECONDS), LONGEST_RETRY_MILLISECONDS);
     if (this.#retries.size >= MOST_RETRIES) this.#retries.clear();
     this.#retries.set(key, { at: isFinal ? Infinity : performance.now() + pause, pause });
+    this.#pollAt = Math.min(this.#pollAt, performance.now() + pause);
   }
 }
 

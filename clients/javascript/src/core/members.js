@@ -38,7 +38,7 @@ export class Rules {
   }
 
   /**
-   * Undefined if nothing may be learned from that address. Throws TypeError for a malformed document.
+   * Undefined if nothing may be learned from that address. Throws for a malformed or incomplete document.
    * @param {any} document What `source` has sent for `/v1/members`. @param {string} source @param {Members} [known]
    * @returns {Promise<Members | undefined>}
    */
@@ -55,6 +55,8 @@ export class Rules {
     }
     if (known?.clusterId !== clusterId) known = undefined;
     if (this.#given.includes(source)) {
+      const self = document.members.find((/** @type {any} */ member) => member.node_id === document.node_id);
+      if (!self?.client_address) throw new Error("the node has not announced its client address yet");
       // Otherwise it is a proxy or a tunnel, and the members' own addresses may mean something else here.
       const own = urls.get(document.node_id);
       if (!own || !await this.#leadsTo(source, own)) return undefined;

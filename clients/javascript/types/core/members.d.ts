@@ -6,7 +6,7 @@ export class Rules {
      */
     constructor(given: string[], isAllowed: (url: string) => boolean, resolve: Resolver);
     /**
-     * Undefined if nothing may be learned from that address. Throws TypeError for a malformed document.
+     * Undefined if nothing may be learned from that address. Throws for a malformed or incomplete document.
      * @param {any} document What `source` has sent for `/v1/members`. @param {string} source @param {Members} [known]
      * @returns {Promise<Members | undefined>}
      */

@@ -61,6 +61,8 @@ class Discovery:
         self._tag: str | None = None
         self._retries: dict[tuple[str, str], tuple[float, float]] = {}
         """By address and tag, after a fetch that gave no newer list: when the next may start, and the pause."""
+        self._proxies: set[str] = set()
+        """The addresses from which nothing could be learned at their last fetch."""
         self._running: dict[int, _Fetch] = {}
         """By process."""
         self._delay = FIRST_DELAY_SECONDS
@@ -80,7 +82,7 @@ class Discovery:
     def start(self, nodes: Nodes, source: Node, tag: str, headers: Mapping[str, str]) -> None:
         """Fetches the list, unless a fetch is running or this address has recently had nothing new with this tag."""
         retry_at, _ = self._retries.get((source.url, tag), (0.0, 0.0))
-        if now() < retry_at or (process := getpid()) in self._running:
+        if not self._is_enabled or now() < retry_at or (process := getpid()) in self._running:
             return
         fetch = _Fetch(nodes, source, tag, headers, process, threading.Event())
         if self._running.setdefault(process, fetch) is not fetch:
@@ -95,16 +97,13 @@ class Discovery:
 
     def poll_if_due(self, nodes: Nodes, source: Node, headers: Mapping[str, str]) -> None:
         """Call it when a stream has received something."""
-        if now() < self._poll_at or (known := self.members) is None:
-            return
-        if source.is_learned or source.url in known.listed:
+        if now() >= self._poll_at and source.url not in self._proxies:
             self._poll_at = now() + POLL_SECONDS
             self.start(nodes, source, "", headers)
 
     def stop(self) -> None:
         """A request in flight still completes."""
         self._is_enabled = False
-        self._poll_at = inf
         if fetch := self._running.get(getpid()):
             fetch.cancelled.set()
 
@@ -126,8 +125,11 @@ class Discovery:
             # A green thread has survived a fork.
             return
         if found is None:
+            self._proxies.add(fetch.source.url)
             self._postpone(fetch, is_final=bool(fetch.tag))
-        elif known is None or found.cluster_id != known.cluster_id or found.index > known.index:
+            return
+        self._proxies.discard(fetch.source.url)
+        if known is None or found.cluster_id != known.cluster_id or found.index > known.index:
             fetch.nodes.adopt(found)
             self.members = found
             self._tag = found.tag
@@ -155,6 +157,7 @@ class Discovery:
         if len(self._retries) >= MOST_RETRIES:
             self._retries = {}
         self._retries[key] = (inf if is_final else now() + pause, pause)
+        self._poll_at = min(self._poll_at, now() + pause)
 
 
 def _run(reference: "weakref.ref[Discovery]", fetch: _Fetch, delay: float) -> None:

@@ -45,7 +45,7 @@ class Rules:
     def members(self, document: Mapping[str, Any], source: str, known: Members | None) -> Members | None:
         """What `source` has sent for `/v1/members`. None if nothing may be learned from that address.
 
-        Raises ValueError, LookupError or TypeError for a malformed document."""
+        Raises ValueError, LookupError or TypeError for a malformed or incomplete document."""
         cluster_id, tag, index = document["cluster_id"], document["tag"], document["index"]
         if not (isinstance(cluster_id, str) and cluster_id and isinstance(tag, str) and isinstance(index, int)):
             raise TypeError("the list of members is malformed")
@@ -53,6 +53,10 @@ class Rules:
         if known is not None and known.cluster_id != cluster_id:
             known = None
         if source in self._given:
+            if not any(
+                each["node_id"] == document["node_id"] and each["client_address"] for each in document["members"]
+            ):
+                raise LookupError("the node has not announced its client address yet")
             # Otherwise it is a proxy or a tunnel, and the members' own addresses may mean something else here.
             if (own := urls.get(document["node_id"])) is None or not self._leads_to(source, own):
                 return None
