@@ -112,9 +112,7 @@ public struct ClusterHealth {
         if isMember, leaderID == nil, !node.status.reason.isEmpty {
             found.append(.unready(node.status.nodeID, reason: node.status.reason))
         }
-        if let leaderID, leader == nil, let obstacle = node.status.commitObstacle {
-            found.append(.unconfirmed(leaderID, reason: obstacle))
-        }
+        if let leaderID, leader == nil { found += outages(under: leaderID) }
         for trouble in reports.flatMap(\.troubles) + brokenLinks.map(Trouble.broken) where !found.contains(trouble) {
             found.append(trouble)
         }
@@ -125,6 +123,15 @@ public struct ClusterHealth {
             }
         }
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
+    }
+
+    /// The reasons why all writes fail, as far as they follow without the leader's report.
+    private func outages(under leaderID: String) -> [Trouble] {
+        let voters: [Member] = members.filter(\.isVoter)
+        let full: [String] = voters.filter { $0.report?.troubles.contains { $0.kind == .diskFull } == true }.map(\.name)
+        let obstacle: String? = reports.lazy.compactMap { $0.document["commit_obstacle"]?.string }.first
+        return (voters.count - full.count < node.status.configuration.quorum ? [.noSpace(full)] : [])
+            + (obstacle.map { [.unconfirmed(leaderID, reason: $0)] } ?? [])
     }
 
     var membersTroubles: [Trouble] {

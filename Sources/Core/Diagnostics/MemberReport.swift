@@ -59,6 +59,7 @@ public struct MemberReport {
         for peer in status.peers { diagnoses[peer.name] = peer.diagnosis?.document }
         document["diagnoses"] = .object(diagnoses)
         if status.isFailing, !status.isReady { document["failure"] = .string(status.reason) }
+        document["commit_obstacle"] = status.commitObstacle.map { .string($0) }
         if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
         document["problem_ages"] = figures.problemAges.document

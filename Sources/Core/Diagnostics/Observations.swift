@@ -6,7 +6,7 @@ public struct Observations: Sendable {
     /// Raw values appear in `/raft/timeline`.
     public enum Subject: String, Sendable {
         case member, leader, tolerance
-        /// Down while the leader's health status is critical.
+        /// Down while the health status is critical, although there is a leader.
         case service
     }
 

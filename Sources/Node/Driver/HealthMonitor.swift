@@ -8,7 +8,7 @@ import ReplicaTypes
 final class HealthMonitor {
     /// The interval of the leader's surveys.
     private static let intervalMilliseconds: UInt64 = 2_000
-    /// The other voters survey at every fifth, so that a new leader knows how old the problems are.
+    /// The other voters survey at every fifth, so that a new leader knows the problems' ages; in an outage at each.
     private static let followerTicks: UInt64 = 5
     /// The longest time for which a scrape waits for a member's report.
     private static let patienceMilliseconds: UInt64 = 2_000
@@ -48,11 +48,17 @@ final class HealthMonitor {
         return ProblemAges(last.findings).advanced(bySeconds: Double(elapsed) / 1e9)
     }
 
-    /// The timeline's evidence. Only the leader gives it, since the status of a member that is cut off is critical too.
+    /// The timeline's evidence. A follower gives it only for an outage, since its healthy status may be seconds old.
     var sighting: Observations.Sighting? {
         let raft = driver.replica.raft
-        guard let last, raft.isLeader, last.health.ledTerm == raft.currentTerm else { return nil }
+        guard let last, raft.isLeader ? last.health.ledTerm == raft.currentTerm : hasOutage else { return nil }
         return Observations.Sighting(.service, isUp: last.findings.first?.severity != .critical, isExpected: true)
+    }
+
+    /// True if the status is critical for a reason other than that this node is cut off.
+    private var hasOutage: Bool {
+        guard let worst = last?.findings.first, driver.replica.raft.leader != nil else { return false }
+        return worst.severity == .critical && ![.noLeader, .noMajority, .notReady, .notMember].contains(worst.kind)
     }
 
     /// Updates ``latest``, unless that takes too long.
@@ -68,8 +74,8 @@ final class HealthMonitor {
         ticks += 1
         let standing = driver.replica.standing
         let isVoter: Bool = driver.replica.raft.configuration.voters.contains { $0.number == standing.member }
-        guard isVoter, standing.withdrawal == nil, !driver.isStopping else { return }
-        if driver.replica.raft.isLeader || ticks.isMultiple(of: Self.followerTicks) { begin() }
+        guard standing.member != 0, standing.withdrawal == nil, !driver.isStopping else { return last = nil }
+        if driver.replica.raft.isLeader || hasOutage || isVoter && ticks.isMultiple(of: Self.followerTicks) { begin() }
     }
 
     private func begin() {

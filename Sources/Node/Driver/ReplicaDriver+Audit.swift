@@ -27,6 +27,8 @@ extension ReplicaDriver {
         case .administered(_, _, .rejected?):
             if lastRejection?.text != text { lastRejection = (text, RateLimit(perMilliseconds: 10_000)) }
             skipped = lastRejection?.lines.admit(at: loop.nowNanoseconds)
+        case .administered(let change, let sender, .requested?):
+            if lastRejection?.text.hasPrefix("\(sender): \(change): ") == true { return }
         case .administered: lastRejection = nil
         case .refused:
             level = .warning

@@ -73,7 +73,8 @@ def test_a_change_is_recorded_with_its_sender_and_its_result(cluster):
         assert caller.change("leave", node_id="stranger").status == 503
     assert caller.change("leave", node_id=leaver.node_id).status == 200
     wait_logged(leaver, ": done")
-    rejected, done = audit_lines(leaver)
+    first, rejected, second, done = audit_lines(leaver)
+    assert first.endswith("leave stranger: requested") and second.endswith(f"leave {leaver.node_id}: requested")
     assert rejected.startswith("somebody from 127.0.0.9: leave stranger: rejected: ")
     assert done == f"somebody from 127.0.0.9: leave {leaver.node_id}: done"
 

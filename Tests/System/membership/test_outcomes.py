@@ -1,6 +1,7 @@
 """The short form of ReplicaTests.AdminOutcomeTests, on real sockets: admins who give up, half-close or wait."""
 
 import json
+import re
 import signal
 import socket
 import ssl
@@ -91,13 +92,13 @@ def test_a_node_that_resumes_starts_no_change_for_a_client_that_has_gone(new_clu
             with hung(entry), connect(entry, entry.client_port if "v3" in path else None) as connection:
                 post(connection, path, document)
             assert_unchanged(cluster, entry, before)
-    assert f"leave {other.node_id}" not in leader.logged + follower.logged
+    assert set(re.findall(rf"leave {other.node_id}\b.*?: (\w+)", leader.logged + follower.logged)) <= {"rejected"}
 
     # The follower has forwarded the request when its client gives up.
     with hung(leader):
         with connect(follower) as connection:
             post(connection, "/raft/leave", requests["/raft/leave"])
-            wait_logged(follower, f"leave {other.node_id}")
+            wait_logged(follower, f"leave {other.node_id}: requested")
             connection.shutdown(socket.SHUT_WR)
             assert response(connection)[0] == 504
         # This response follows the turn that has sent the withdrawal.

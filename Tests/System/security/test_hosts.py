@@ -7,7 +7,7 @@ from testbed.support.callers import api, peer
 from testbed.support.tokens import require_tokens
 
 FOREIGN = {"Host": "page.example.com"}
-EXEMPT = r"/(livez|readyz|health|version|metrics|ui|openapi.json|raft/join|\.well-known)\b.*|/"
+EXEMPT = r"/(livez|readyz|health|version|metrics|v1/members/prometheus|ui|openapi.json|raft/join|\.well-known)\b.*|/"
 
 
 def test_every_documented_route_checks_the_host_or_is_exempt(member):

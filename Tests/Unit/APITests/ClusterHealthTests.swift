@@ -103,6 +103,15 @@ import Testing
         #expect(verdict.hasPrefix("CRITICAL: n2 is the leader, but its entries are not acknowledged: the disk of n3"))
     }
 
+    @Test func fullDisksAreAnOutageAlsoWithoutTheLeadersReport() throws {
+        var (own, other) = (Seen(leader: "n2"), Seen(leader: "n2"))
+        own.troubles = [.diskFull("n1")]
+        #expect(try document(own, [nil, other])["status"] == "degraded")
+        other.troubles = [.diskFull("n3")]
+        #expect(
+            try document(own, [nil, other])["verdict"]?.string == "CRITICAL: \(Trouble.noSpace(["n1", "n3"]).message)")
+    }
+
     @Test func aMajorityThatFailsInTLSIsNotAdvisedToRestart() throws {
         var own = Seen(leader: nil, silent: ["n2": 40, "n3": 40])
         own.tlsFailures = ["n2:1": "expired", "n3:1": "expired"]

@@ -5,6 +5,8 @@ import StateMachine
 /// A line of the audit log: who has administered the cluster, and who was refused. It names no secret.
 public enum AuditEvent {
     public enum Result: Equatable {
+        /// A change of the members has begun. It can take long, and outlast the node that reports it.
+        case requested
         case done
         /// Nothing has changed.
         case rejected(reason: String)
@@ -29,6 +31,7 @@ public enum AuditEvent {
     public var text: String {
         switch self {
         case .administered(let change, let sender, nil): "\(sender): \(change)"
+        case .administered(let change, let sender, .requested?): "\(sender): \(change): requested"
         case .administered(let change, let sender, .done?): "\(sender): \(change): done"
         case .administered(let change, let sender, .rejected(let reason)?): "\(sender): \(change): rejected: \(reason)"
         case .administered(let change, let sender, .unknown(let reason)?):

@@ -118,7 +118,12 @@ extension ReplicaClient {
             if response == .done { announce() }
             completion(response)
         }
-        if connection.hasClientDisconnected { abandon() } else { connection.onInputEnd(abandon) }
+        if connection.hasClientDisconnected {
+            abandon()
+        } else {
+            audit(.administered(change.words, by: sender, .requested))
+            connection.onInputEnd(abandon)
+        }
         return abandon
     }
 }
