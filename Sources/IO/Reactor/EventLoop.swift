@@ -95,7 +95,8 @@ public final class EventLoop {
     }
 
     /// Monotonic time in nanoseconds, read from the clock at each access.
-    public var nowNanoseconds: UInt64 { uv_hrtime() }
+    public var nowNanoseconds: UInt64 { Self.nowNanoseconds }
+    public static var nowNanoseconds: UInt64 { uv_hrtime() }
 
     /// The workers of this loop. Their threads last as long as somebody keeps the result.
     public var workers: Workers {

@@ -28,7 +28,7 @@ extension APIServer {
     func busiestClients() -> BusiestClients {
         let status: ReplicaStatus = replica.nodeState(clientAddress: nil).status
         return BusiestClients(
-            meter.traffic, now: loop.nowNanoseconds, nodeID: status.nodeID, clusterID: status.clusterID.description)
+            traffic, now: loop.nowNanoseconds, nodeID: status.nodeID, clusterID: status.clusterID.description)
     }
 
     /// `GET /v1/cluster/clients`. Concurrent requests share one round of queries.

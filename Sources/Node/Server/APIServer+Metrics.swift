@@ -18,7 +18,7 @@ extension APIServer {
         replica.addMetrics(to: &document)
         certificates?.addMetrics(to: &document)
         if let clientPort { addRequests(of: clientPort, to: &document) }
-        document.addClients(meter.traffic, now: loop.nowNanoseconds)
+        document.addClients(traffic, now: loop.nowNanoseconds)
         etcd.addMetrics(to: &document)
         document.addQueues(of: replica.stateMachine, now: WallClock.milliseconds)
         let response: HTTPResponse = document.response

@@ -25,23 +25,36 @@ extension APIServer {
         _ request: HTTPRequest, _ handle: ResponseHandle, _ routes: Routes, mayInquire: Bool = true,
         isCurrent: Bool = false
     ) {
-        var handle: ResponseHandle = handle
         do throws(APIError) {
             if let response = try routes.preflight(request) { return handle.respond(response) }
             try routes.checkOrigin(of: request)
             let access = routes.access(request.route)
-            switch try authenticator.identify(request, from: handle.client, for: access, isCurrent: isCurrent) {
+            let client: HTTPClientIdentity = handle.client
+            switch try authenticator.identify(request, from: client, for: access, isCurrent: isCurrent) {
             case .caller(let identified):
-                if !replica.isClosed, !options.security.hasTLS(onClientPort: routes.isOpenToPages) {
+                if !(routes.isOpenToPages ? hasTLS.client : hasTLS.cluster), !replica.isClosed {
                     try routes.checkHost(of: request) { replica.memberAddress }
                 }
-                // Peers send most requests, and are neither counted nor audited.
-                let caller: Caller = identified === Caller.nobody ? identified : handle.client.origin.locate(identified)
-                if routes.isOpenToPages { mark(&handle, of: routes[request.route], request, by: caller) }
-                try perform(request, by: caller, handle, routes)
+                // Peers are neither counted nor audited.
+                guard routes.isOpenToPages || access != .node else {
+                    return try perform(request, by: identified, handle, routes)
+                }
+                let origin: ClientOrigin = client.origin
+                let caller: Caller = origin.locate(identified)
+                let (kind, isTimed) = routes.profile(of: request.route)
+                // Calls of etcd's API count themselves.
+                guard routes.isOpenToPages, kind != .etcd else {
+                    return try perform(request, by: caller, handle, routes)
+                }
+                let counted: ResponseHandle = handle.counted(
+                    in: traffic.begin(kind, by: caller, from: origin), route: request.route,
+                    since: isTimed ? EventLoop.nowNanoseconds : nil)
+                do throws(APIError) { try perform(request, by: caller, counted, routes) } catch {
+                    refuse(request, error, counted, routes)
+                }
             case .unknownToken where !mayInquire: throw .unknownToken
             case .unknownToken:
-                authenticator.tokens.inquire { [self, handle] failure in
+                authenticator.tokens.inquire { [self] failure in
                     if let failure { return refuse(request, failure, handle, routes) }
                     self.handle(request, handle, routes, mayInquire: false, isCurrent: true)
                 }
@@ -54,7 +67,7 @@ extension APIServer {
                 if needsNobody && tokens == .leaderless || isAboutHealth && tokens == .lagging {
                     return self.handle(request, handle, routes, isCurrent: true)
                 }
-                authenticator.tokens.inquire(needsLeader: !needsNobody) { [self, handle] failure in
+                authenticator.tokens.inquire(needsLeader: !needsNobody) { [self] failure in
                     if let failure, !needsNobody { return refuse(request, failure, handle, routes) }
                     self.handle(request, handle, routes, mayInquire: failure != nil, isCurrent: true)
                 }
@@ -64,16 +77,12 @@ extension APIServer {
         }
     }
 
-    /// Has the response counted for its caller. Calls of etcd's API count themselves.
-    private func mark(_ handle: inout ResponseHandle, of route: Route?, _ request: HTTPRequest, by caller: Caller) {
-        guard route?.kind != .etcd else { return }
-        let start: UInt64? = route?.isPacedByClient == true ? nil : loop.nowNanoseconds
-        handle.mark = ResponseMark(sender: caller, route: request.route, begunAt: start)
-    }
-
     private func refuse(_ request: HTTPRequest, _ error: APIError, _ handle: ResponseHandle, _ routes: Routes) {
         var handle: ResponseHandle = handle
-        handle.mark = handle.mark ?? ResponseMark(sender: Caller.nobody, route: request.route, begunAt: nil)
+        if routes.isOpenToPages, handle.tally == nil {
+            let tally = traffic.begin(routes.profile(of: request.route).kind, by: .nobody, from: handle.client.origin)
+            handle = handle.counted(in: tally, route: request.route, since: nil)
+        }
         if [.unauthorized, .forbidden].contains(error.response.status) {
             let target: String = "\(request.methodText) \(String(decoding: request.path, as: UTF8.self))"
             replica.audit(.refused("\(target): \(error.reason?.message ?? "")", from: handle.client.ip))

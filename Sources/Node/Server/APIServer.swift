@@ -41,7 +41,9 @@ final class APIServer {
     var onShipper: ((String) -> Void)?
     /// See ``metrics()``.
     var metricsOfTurn: HTTPResponse?
+    let hasTLS: (client: Bool, cluster: Bool)
     let meter: TrafficMeter
+    let traffic: ClientTraffic
     /// See ``reportClients(to:)``.
     var waitingForClients: [ResponseHandle] = []
     /// Present with `--http-port`.
@@ -61,7 +63,9 @@ final class APIServer {
         self.options = options
         self.connections = connections
         self.times = times
+        hasTLS = (options.security.hasTLS(onClientPort: true), options.security.hasTLS(onClientPort: false))
         meter = TrafficMeter(on: loop)
+        traffic = meter.traffic
         authenticator = Authenticator(
             replica, operatorToken: operatorToken,
             wantsCertificates: options.security.clusterAuthority != nil && !options.security.isInsecure)
@@ -108,10 +112,8 @@ final class APIServer {
         server.http2Service = GRPCChannel.service(of: etcd)
         clientPort = port
         etcd.clientAddress = clientAddress
-        etcd.onCallEnd = { [meter] call, result in
-            guard let origin = call.origin else { return }
-            meter.count(result, .etcd, named: call.methodName, since: call.timedSince, by: call.caller, from: origin)
-        }
+        etcd.traffic = traffic
+        etcd.onSlowCall = { [meter] in meter.reportSlow($0, by: $1.countedName, from: $2.address, nanoseconds: $3) }
         serve(.client, on: port, server)
     }
 
@@ -162,12 +164,14 @@ final class APIServer {
                 authenticator.refusal(of: request, from: client, for: routes.access(policy.route)) ?? policy.bodyRefusal
             return policy
         }
-        options.refusal = { [unowned self, unowned server] error, request, client in
+        options.refusal = { [unowned self] error, request, client in
             if [.unauthorized, .forbidden].contains(error.status) {
                 replica.audit(.refused(error.message, from: client.ip))
             }
-            server.onResponse?(
-                ResponseMark(sender: Caller.nobody, route: request?.route, begunAt: nil), error.status, client)
+            if port == .client {
+                let tally = traffic.begin(routes.profile(of: request?.route).kind, by: .nobody, from: client.origin)
+                tally.finish(RequestTally.Result(error.status), nanoseconds: 0)
+            }
             if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }
             guard let request else { return error.response }
             guard routes.speaksJSONRPC(request.route) else { return routes.response(to: error, of: request) }

@@ -138,7 +138,7 @@ public final class Route: Sendable {
     public var name: String { (methods.prefix(1).map(\.name) + [path.text]).joined(separator: " ") }
 
     /// True if the client decides how long its request takes.
-    public var isPacedByClient: Bool {
+    var isPacedByClient: Bool {
         guard case .handler(let handler) = action else { return false }
         return handler == .upload || handler == .download || handler == .logStream || handler == .backup
     }

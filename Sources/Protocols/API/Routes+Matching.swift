@@ -13,6 +13,8 @@ public struct Routes: Sendable {
     private let routes: [Route]
     /// By the raw value of a method: the places of the routes that take it.
     private let places: [[Int]]
+    /// Those of the routes, which can be read without retaining one.
+    private let profiles: [(kind: RouteKind, isTimed: Bool)]
     private let origins: OriginValidator
     /// False on the cluster port: no page administers a cluster.
     public let isOpenToPages: Bool
@@ -35,6 +37,7 @@ public struct Routes: Sendable {
     ) {
         let routes = Routes.all.filter { $0.ports.contains(port) }
         self.routes = routes
+        profiles = routes.map { ($0.kind, !$0.isPacedByClient) }
         places = HTTPMethod.allCases.map { method in routes.indices.filter { routes[$0].takes(method) } }
         isOpenToPages = port == .client
         self.origins = origins
@@ -108,6 +111,12 @@ public struct Routes: Sendable {
 
     /// - Parameter route: its number; see ``policy(for:)``.
     public subscript(route: Int?) -> Route? { route.map { routes[$0] } }
+
+    /// How the requests of a route are counted.
+    @inline(__always)
+    public func profile(of route: Int?) -> (kind: RouteKind, isTimed: Bool) {
+        if let route { profiles[route] } else { (.other, false) }
+    }
 
     /// True if errors of a route are sent as JSON-RPC errors.
     /// - Parameter route: its number; see ``policy(for:)``.

@@ -21,8 +21,8 @@ public final class EtcdCall {
     let encoding: Encoding
     let server: EtcdServer
     /// Known from its first request on.
-    public internal(set) var caller = Caller.nobody { didSet { registration?.caller = caller } }
-    public let origin: ClientOrigin?
+    var caller = Caller.nobody { didSet { registration?.caller = caller } }
+    let origin: ClientOrigin?
     /// The watches of a call that has any.
     var watches: WatchStream?
     /// The renewals of a stream of keep-alives.
@@ -74,10 +74,6 @@ public final class EtcdCall {
     /// during one, and kube-apiserver drops its cache if they are refused.
     var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
     public var isOpen: Bool { !isClosed && registration?.pendingEnd == nil }
-    /// The name of a known method; never a text of the client.
-    public var methodName: String { method.rejection == nil ? method.name : "an unknown method" }
-    /// Its start in monotonic nanoseconds; `nil` if its client decides how long it takes.
-    public var timedSince: UInt64? { method.shape == .unary ? begunAt : nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { isOpen && !isBlocked && (permit != nil || channel?.isWritable == true) }
 
@@ -134,10 +130,10 @@ public final class EtcdCall {
     /// Ends the call without a word: its client is gone, or has cancelled it.
     public func close() { close(as: .served) }
 
-    private func close(as result: ClientTraffic.Result) {
+    private func close(as result: RequestTally.Result) {
         guard !isClosed else { return }
         isClosed = true
-        server.onCallEnd?(self, result)
+        server.count(self, result)
         channel = nil
         for message in exchange(&waiting, with: []) { budget.bytes -= message.count + 64 }
         releasePart()
@@ -211,7 +207,7 @@ public final class EtcdCall {
 
 extension EtcdError {
     /// As for the status of HTTP that corresponds to its code.
-    fileprivate var result: ClientTraffic.Result {
+    fileprivate var result: RequestTally.Result {
         switch code {
         case .notFound, .failedPrecondition: .served
         case .invalidArgument, .permissionDenied, .outOfRange, .unimplemented, .unauthenticated: .rejected

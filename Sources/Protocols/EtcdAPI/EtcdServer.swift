@@ -23,8 +23,10 @@ public final class EtcdServer {
     let unauthenticatedBudget = RequestBudget(bytes: 16 << 20)
     /// The node's address for clients.
     public var clientAddress: String?
-    /// Called once for each call, when it ends.
-    public var onCallEnd: ((EtcdCall, ClientTraffic.Result) -> Void)?
+    /// Counts the calls that have an origin.
+    public var traffic: ClientTraffic?
+    /// Called with the method, the caller, the origin and the nanoseconds of a slow unary call.
+    public var onSlowCall: ((String, Caller, ClientOrigin, UInt64) -> Void)?
     /// The reads that run on workers, or wait for one.
     var longReadCount: Int = 0
 
@@ -99,6 +101,16 @@ public final class EtcdServer {
     private func trackIncompleteArrivals() {
         for call in arrivals where call.isOpen && call.awaitsBytesSince != nil { track(call) }
         arrivals.removeAll(keepingCapacity: true)
+    }
+
+    /// Counts a call that has ended for its client.
+    func count(_ call: EtcdCall, _ result: RequestTally.Result) {
+        guard let traffic, let origin = call.origin else { return }
+        let nanoseconds: UInt64 = call.method.shape == .unary ? environment.nowNanoseconds - call.begunAt : 0
+        traffic.begin(.etcd, by: call.caller, from: origin).finish(result, nanoseconds: nanoseconds)
+        // The name of an unknown method is a text of the client.
+        guard nanoseconds >= RequestTally.slowNanoseconds, call.method.rejection == nil else { return }
+        onSlowCall?(call.method.name, call.caller, origin, nanoseconds)
     }
 
     func count(_ error: EtcdError?) { endedCalls[Int(error?.code.rawValue ?? 0)] += 1 }

@@ -1,6 +1,7 @@
 import Bytes
 import HTTP
 import Requests
+import StateMachine
 import Testing
 
 @testable import API
@@ -10,7 +11,8 @@ import Testing
     private let traffic = ClientTraffic(now: 0)
 
     private func count(_ token: String = "", from origin: ClientOrigin) {
-        traffic.count(.served, .keys, nanoseconds: 1_000, token: token, from: origin)
+        let caller = origin.locate(token.isEmpty ? .anybody : Caller(name: token, .certificate, .nothing))
+        traffic.begin(.keys, by: caller, from: origin).finish(.served, nanoseconds: 1_000)
     }
 
     private func listed(now: UInt64) throws -> [JSONObject] {

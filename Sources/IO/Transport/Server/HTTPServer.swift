@@ -31,8 +31,8 @@ public final class HTTPServer {
     /// Called ten times a second with the tag of each connection on which a large transfer is slow, but advancing.
     public var onSlowTransfer: ((AnyHashable, SlowTransfer) -> Void)?
 
-    /// Called for each response whose handle has a mark.
-    public var onResponse: ((ResponseMark, HTTPStatus, HTTPClientIdentity) -> Void)?
+    /// Called for a slow response whose handle has a tally, with the request's route, client and nanoseconds.
+    public var onSlowResponse: ((RequestTally, Int?, HTTPClientIdentity, UInt64) -> Void)?
 
     /// Sent with every response, after those of the options.
     public var changingHeaders: [HTTPHeader] = [] {

@@ -11,8 +11,28 @@ public struct ResponseHandle {
 
     let responder: any Responder
     let id: ServerConnection.RequestID
-    /// If set, the response is reported to `HTTPServer.onResponse`, also if its client has gone.
-    public var mark: ResponseMark?
+    /// Counts the response, also if its client has gone.
+    public private(set) var tally: RequestTally?
+    /// In monotonic nanoseconds; 0 if the request's time is not counted.
+    private var begunAt: UInt64 = 0
+    /// See `HTTPRequest.route`.
+    private var route: Int32?
+
+    init(responder: any Responder, id: ServerConnection.RequestID) {
+        self.responder = responder
+        self.id = id
+    }
+
+    /// The same handle, whose response is counted.
+    /// - Parameter begunAt: in monotonic nanoseconds; `nil` if the client decides how long the request takes.
+    @inline(__always)
+    public func counted(in tally: RequestTally, route: Int?, since begunAt: UInt64?) -> ResponseHandle {
+        var handle: ResponseHandle = self
+        handle.tally = tally
+        handle.begunAt = begunAt ?? 0
+        handle.route = route.map { Int32(truncatingIfNeeded: $0) }
+        return handle
+    }
 
     /// Sends a whole response. Pipelined requests may be answered in any order.
     public func respond(_ response: HTTPResponse) {
@@ -20,14 +40,20 @@ public struct ResponseHandle {
         responder.respond(id, response)
     }
 
+    @inline(__always)
     private func report(_ status: HTTPStatus) {
-        if let mark { responder.server.onResponse?(mark, status, client) }
+        guard let tally else { return }
+        let nanoseconds: UInt64 = begunAt == 0 ? 0 : EventLoop.nowNanoseconds - begunAt
+        tally.finish(RequestTally.Result(status), nanoseconds: nanoseconds)
+        if nanoseconds >= RequestTally.slowNanoseconds {
+            responder.server.onSlowResponse?(tally, route.map(Int.init), client, nanoseconds)
+        }
     }
 
     /// The same handle for a request whose client decides how long it takes.
     public var untimed: ResponseHandle {
         var handle: ResponseHandle = self
-        handle.mark?.begunAt = nil
+        handle.begunAt = 0
         return handle
     }
 
@@ -98,22 +124,6 @@ public struct ResponseHandle {
     public var connectionTag: AnyHashable? {
         get { responder.tag }
         nonmutating set { responder.tag = newValue }
-    }
-}
-
-/// What a handler needs to account for a response.
-public struct ResponseMark {
-    /// The sender of the request.
-    public let sender: AnyObject
-    /// See `HTTPRequest.route`.
-    public let route: Int?
-    /// In monotonic nanoseconds; `nil` if the client decides how long the request takes.
-    public var begunAt: UInt64?
-
-    public init(sender: AnyObject, route: Int?, begunAt: UInt64?) {
-        self.sender = sender
-        self.route = route
-        self.begunAt = begunAt
     }
 }
 

@@ -70,19 +70,6 @@ extension Caller {
     public var auditName: String { AuditEvent.sender(name, from: address) }
 }
 
-extension ClientRequest.Body {
-    /// The thing that the request administers, in words; `nil` for the requests of clients.
-    var administration: String? {
-        switch self {
-        case .write(.token(let command), _): command.words
-        case .write(.purge(.request), _): "purge deleted data"
-        case .read(.snapshot, _): "take a backup"
-        case .write(.backup(.unschedule), _): "remove the backup schedule"
-        default: nil
-        }
-    }
-}
-
 extension AdminRequest {
     /// The change in words.
     public var words: String {

@@ -22,9 +22,15 @@ public final class AuditedRequest {
     /// - Returns: `nil` for any other request.
     @inline(__always)
     static func of(_ request: ClientRequest.Body, by caller: Caller) -> AuditedRequest? {
-        if let words = request.administration { return AuditedRequest(.administration(words: words), by: caller) }
-        guard case .write(let operation, _) = request, let noun = operation.bulkNoun else { return nil }
-        return AuditedRequest(.bulkDeletion(noun: noun), by: caller)
+        // One switch, since each would copy the request.
+        let subject: Subject? =
+            switch request {
+            case .write(let operation, _):
+                operation.administration.map(Subject.administration) ?? operation.bulkNoun.map(Subject.bulkDeletion)
+            case .read(.snapshot, _): .administration(words: "take a backup")
+            default: nil
+            }
+        return subject.map { AuditedRequest($0, by: caller) }
     }
 
     /// - Returns: `nil` for a deletion that has deleted nothing.
@@ -50,6 +56,16 @@ public final class AuditedRequest {
 }
 
 extension Operation {
+    /// The thing that it administers, in words; `nil` for the writes of clients.
+    fileprivate var administration: String? {
+        switch self {
+        case .token(let command): command.words
+        case .purge(.request): "purge deleted data"
+        case .backup(.unschedule): "remove the backup schedule"
+        default: nil
+        }
+    }
+
     fileprivate var bulkNoun: String? {
         switch self {
         case .deleteAll: "key"

@@ -10,42 +10,13 @@ public final class ClientTraffic {
         var address: String?
     }
 
-    public enum Result {
-        case served
-        /// The client is at fault.
-        case rejected
-        case failed
-
-        /// An absent resource and a false condition are ordinary results.
-        public init(_ status: HTTPStatus) {
-            self =
-                switch status.code {
-                case ..<400, 404, 409, 412: .served
-                case ..<500: .rejected
-                default: .failed
-                }
-        }
-    }
-
-    struct Counts {
-        var requests: UInt64 = 0
-        var rejections: UInt64 = 0
-        var failures: UInt64 = 0
-        var nanoseconds: UInt64 = 0
-
-        mutating func add(_ other: Counts) {
-            requests += other.requests
-            rejections += other.rejections
-            failures += other.failures
-            nanoseconds += other.nanoseconds
-        }
-    }
+    typealias Counts = RequestTally.Counts
 
     /// The counts of one client since the last collection.
-    public final class Account {
-        let client: Client
+    final class Account {
+        fileprivate let client: Client
         /// By ``RouteKind``.
-        fileprivate var counts = [Counts](repeating: Counts(), count: RouteKind.allCases.count)
+        fileprivate let tallies: [RequestTally]
         /// False once it was dropped for being idle.
         fileprivate var isListed = true
         fileprivate var lastUse: UInt64
@@ -53,9 +24,8 @@ public final class ClientTraffic {
         fileprivate init(_ client: Client, lastUse: UInt64) {
             self.client = client
             self.lastUse = lastUse
+            tallies = RouteKind.allCases.map { _ in RequestTally(token: client.token ?? "") }
         }
-
-        public var token: String? { client.token }
     }
 
     struct Entry {
@@ -75,6 +45,8 @@ public final class ClientTraffic {
     /// The time after which an idle token's series end, and free their label.
     private static let labelNanoseconds: UInt64 = 3_600_000_000_000
 
+    /// The number of calls of ``rotate(now:)``, after each of which an account may be gone.
+    private var rotations: UInt64 = 0
     private var accounts: [Client: Account] = [:]
     /// The oldest first; the last is open. Times are monotonic nanoseconds.
     private var intervals: [(start: UInt64, entries: [Entry])]
@@ -83,16 +55,25 @@ public final class ClientTraffic {
 
     public init(now: UInt64) { intervals = [(now, [])] }
 
-    /// Counts a request that has ended.
-    /// - Parameter token: its name; empty without one.
-    public func count(
-        _ result: Result, _ kind: RouteKind, nanoseconds: UInt64, token: String, from origin: ClientOrigin
-    ) {
-        let account: Account = account(token: token, origin)
-        account.counts[kind.rawValue].add(
-            Counts(
-                requests: 1, rejections: result == .rejected ? 1 : 0, failures: result == .failed ? 1 : 0,
-                nanoseconds: nanoseconds))
+    /// Counts a request.
+    /// - Parameter caller: as ``ClientOrigin/locate(_:)`` has returned it.
+    /// - Returns: the tally in which to count its end.
+    @inline(__always)
+    public func begin(_ kind: RouteKind, by caller: Caller, from origin: ClientOrigin) -> RequestTally {
+        if origin.counted !== caller || origin.countedKind != kind || origin.countedRotation != rotations {
+            choose(kind, by: caller, from: origin)
+        }
+        let tally: RequestTally = origin.tally
+        tally.counts.requests += 1
+        return tally
+    }
+
+    @inline(never)
+    private func choose(_ kind: RouteKind, by caller: Caller, from origin: ClientOrigin) {
+        origin.tally = account(token: caller.countedName, origin).tallies[kind.rawValue]
+        origin.counted = caller
+        origin.countedKind = kind
+        origin.countedRotation = rotations
     }
 
     private func account(token: String, _ origin: ClientOrigin) -> Account {
@@ -108,6 +89,7 @@ public final class ClientTraffic {
     /// Begins the next interval, and forgets the oldest.
     public func rotate(now: UInt64) {
         collect(now: now)
+        rotations += 1
         intervals = intervals.suffix(Self.windowIntervals - 1) + [(now, [])]
         for account in accounts.values.filter({ $0.lastUse < intervals[0].start }) {
             account.isListed = false
@@ -126,18 +108,18 @@ public final class ClientTraffic {
     func series(now: UInt64) -> [(label: String, kind: RouteKind, counts: Counts)] {
         collect(now: now)
         return totals.sorted { $0.key < $1.key }.flatMap { label, total in
-            zip(RouteKind.allCases, total.counts).filter { $1.requests > 0 }.map { (label, $0, $1) }
+            zip(RouteKind.allCases, total.counts).filter { $1 != Counts() }.map { (label, $0, $1) }
         }
     }
 
     /// Moves the accounts' counts to the open interval and the totals.
     private func collect(now: UInt64) {
         for account in accounts.values {
-            for kind in RouteKind.allCases where account.counts[kind.rawValue].requests > 0 {
-                let counts: Counts = exchange(&account.counts[kind.rawValue], with: Counts())
+            for (kind, tally) in zip(RouteKind.allCases, account.tallies) where tally.counts != Counts() {
+                let counts: Counts = exchange(&tally.counts, with: Counts())
                 account.lastUse = now
                 intervals[intervals.count - 1].entries.append(Entry(client: account.client, kind: kind, counts: counts))
-                addToTotals(counts, kind, token: account.token ?? "", now: now)
+                addToTotals(counts, kind, token: tally.token, now: now)
             }
         }
     }
