@@ -36,6 +36,9 @@ extension ClusterHealth {
         return findings
     }
 
+    /// The critical problems in the leader's own report.
+    public var leaderTroubles: [Trouble] { leaderReport?.troubles.filter { $0.severity == .critical } ?? [] }
+
     public var faultTolerance: Int { redundancy.faultTolerance }
 
     /// The term, if the node that has asked was the leader.

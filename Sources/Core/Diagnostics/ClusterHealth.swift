@@ -125,8 +125,12 @@ public struct ClusterHealth {
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
     }
 
-    /// The reasons why all writes fail, as far as they follow without the leader's report.
+    /// The critical problems of a leader whose report is missing, as others have heard them or as they follow from theirs.
     private func outages(under leaderID: String) -> [Trouble] {
+        let relayed: [Trouble]? = reports.lazy.filter { $0.leaderID == leaderID }.map(\.leaderTroubles).first {
+            !$0.isEmpty
+        }
+        if let relayed { return relayed }
         let voters: [Member] = members.filter(\.isVoter)
         let full: [String] = voters.filter { $0.report?.troubles.contains { $0.kind == .diskFull } == true }.map(\.name)
         let obstacle: String? = reports.lazy.compactMap { $0.document["commit_obstacle"]?.string }.first

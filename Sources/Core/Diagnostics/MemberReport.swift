@@ -62,6 +62,7 @@ public struct MemberReport {
         document["commit_obstacle"] = status.commitObstacle.map { .string($0) }
         if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
+        document["leader_troubles"] = .array(figures.leaderTroubles.map(\.document))
         document["problem_ages"] = figures.problemAges.document
         document["events"] = .array(figures.events.map { $0.document(of: status.nodeID) })
         self.document = document
@@ -102,6 +103,7 @@ public struct MemberReport {
     var clusterID: String? { document["cluster_id"]?.string }
     var events: [JSONValue] { document["events"]?.array ?? [] }
     var troubles: [Trouble] { document["troubles"]?.array?.compactMap(Trouble.init) ?? [] }
+    var leaderTroubles: [Trouble] { document["leader_troubles"]?.array?.compactMap(Trouble.init) ?? [] }
     func number(_ name: String) -> UInt64 { document[name]?.uint64 ?? 0 }
 
     /// `nil` unless this member leads and runs 0.6 or later.

@@ -19,6 +19,8 @@ public struct NodeFigures: Sendable {
     public var troubles: [Trouble] = []
     /// The problems of the cluster that this node has found in its last surveys.
     public var problemAges = ProblemAges()
+    /// The critical problems that the leader has reported in the last survey, for members that cannot ask it.
+    public var leaderTroubles: [Trouble] = []
     /// By the address of a member: the reason why new connections to it fail in TLS.
     public var tlsFailures: [String: String] = [:]
     /// The newest last.

@@ -48,6 +48,9 @@ final class HealthMonitor {
         return ProblemAges(last.findings).advanced(bySeconds: Double(elapsed) / 1e9)
     }
 
+    /// They are current, since an outage is surveyed at every tick.
+    var leaderTroubles: [Trouble] { hasOutage ? last?.health.leaderTroubles ?? [] : [] }
+
     /// The timeline's evidence. A follower gives it only for an outage, since its healthy status may be seconds old.
     var sighting: Observations.Sighting? {
         let raft = driver.replica.raft

@@ -37,6 +37,7 @@ extension ReplicaDriver {
         }
         if let trouble = certificateTrouble() { figures.troubles.append(trouble) }
         figures.problemAges = health?.problemAges ?? ProblemAges()
+        figures.leaderTroubles = health?.leaderTroubles ?? []
         figures.tlsFailures = links.tlsFailures
         figures.events = events
         figures.setup = setup

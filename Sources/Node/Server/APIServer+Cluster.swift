@@ -21,7 +21,7 @@ extension APIServer {
     }
 
     func prometheusTargets(ofClientPorts: Bool) throws(APIError) -> HTTPResponse {
-        try members().targets(ofClientPorts: ofClientPorts, isLoopback: Host.isLoopback)
+        try members().targets(ofClientPorts: ofClientPorts, own: clientAddress, isLoopback: Host.isLoopback)
     }
 
     /// Of this node.

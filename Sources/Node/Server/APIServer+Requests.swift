@@ -77,10 +77,23 @@ extension APIServer {
         }
     }
 
+    /// Counts a request that was rejected before its caller was admitted; under its token, if that is valid.
+    func beginRejected(_ request: HTTPRequest?, _ status: HTTPStatus, from client: HTTPClientIdentity, _ routes: Routes)
+        -> RequestTally
+    {
+        var caller: Caller = .nobody
+        if status != .unauthorized, let request {
+            // discarded: without a valid token, it is counted under its address
+            let verdict = try? authenticator.identify(request, from: client, for: .permitted, isCurrent: true)
+            if case .caller(let known)? = verdict { caller = known }
+        }
+        return traffic.begin(routes.profile(of: request?.route).kind, by: caller, from: client.origin)
+    }
+
     private func refuse(_ request: HTTPRequest, _ error: APIError, _ handle: ResponseHandle, _ routes: Routes) {
         var handle: ResponseHandle = handle
         if routes.isOpenToPages, handle.tally == nil {
-            let tally = traffic.begin(routes.profile(of: request.route).kind, by: .nobody, from: handle.client.origin)
+            let tally: RequestTally = beginRejected(request, error.response.status, from: handle.client, routes)
             handle = handle.counted(in: tally, route: request.route, since: nil)
         }
         if [.unauthorized, .forbidden].contains(error.response.status) {

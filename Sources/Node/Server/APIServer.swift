@@ -169,7 +169,7 @@ final class APIServer {
                 replica.audit(.refused(error.message, from: client.ip))
             }
             if port == .client {
-                let tally = traffic.begin(routes.profile(of: request?.route).kind, by: .nobody, from: client.origin)
+                let tally: RequestTally = beginRejected(request, error.status, from: client, routes)
                 tally.finish(RequestTally.Result(error.status), nanoseconds: 0)
             }
             if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }

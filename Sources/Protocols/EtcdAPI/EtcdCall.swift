@@ -201,7 +201,9 @@ public final class EtcdCall {
         let error: EtcdError? = registration?.pendingEnd.map(EtcdError.init) ?? error
         server.count(error)
         channel.finish(error)
-        close(as: error?.result ?? .served)
+        // A client ends a watch or its wait for a lock by leaving, or by its own deadline.
+        let isClientsEnd: Bool = error?.code == .deadlineExceeded && method.shape != .unary
+        close(as: isClientsEnd ? .served : error?.result ?? .served)
     }
 }
 

@@ -72,6 +72,15 @@ def test_the_metrics_count_requests_and_errors_by_token(member, connect):
     (listed,) = (each for each in admin.ask("GET", ROUTE).json()["clients"] if each["token"] == "reader")
     assert (listed["address"], listed["requests"], listed["errors"]) == (None, 4, 2)
     assert refusal(reader.ask("GET", ROUTE)) == (403, "forbidden")
+    assert series(admin.ask("GET", "/metrics").text, "errors_total")["reader", "monitoring", "4xx"] == 1
+
+
+def test_a_watch_that_its_client_ends_is_no_error(node, spawn):
+    watch = spawn(*api(node).curl("/v3/watch"), "--json", '{"create_request": {"key": "YQ=="}}')
+    watch.wait_for("created")
+    watch.close()
+    eventually("its end", lambda: ("", "etcd") in series(node.get("/metrics").text, "requests_total"))
+    assert series(node.get("/metrics").text, "errors_total")["", "etcd", "5xx"] == 0
 
 
 def test_a_long_poll_is_not_slow(node):

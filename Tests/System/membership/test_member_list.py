@@ -58,6 +58,11 @@ def test_any_token_learns_the_members_but_targets_need_metrics(member):
     assert api(member).ask("GET", "/v1/members").status == 401
 
 
+def test_a_standalone_node_is_its_own_target(node):
+    assert list(targets(api(node)).values()) == [[f"127.0.0.1:{node.client_port}"]]
+    assert tag(node) is None
+
+
 def audit_lines(node):
     return re.findall(r"audit: (.*)", node.logged)
 

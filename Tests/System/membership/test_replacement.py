@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 import pytest
 from testbed import children
 from testbed.client import NoAnswer, NotSent
+from testbed.fixtures import kill_running
 from testbed.javascript import CLIENT, with_tools
 from testbed.links import CLIENT_PORT, Network
 from testbed.members import join
@@ -101,7 +102,7 @@ def test_clients_and_prometheus_follow(programs: Programs, tmp_path: Path, clean
     tools = with_tools()
     network = cleanup.enter_context(Network(6))
     cluster = network.cluster(programs, tmp_path, FLAGS, has_tls=True, founders=3, authorities=tmp_path / "ca.pem")
-    cleanup.callback(lambda: [node.kill() for node in cluster.running])
+    cleanup.callback(kill_running, *cluster.nodes)
     founders, successors = cluster.nodes[:3], cluster.nodes[3:]
     cluster.start(founders, timeout=HANG_SECONDS)
 

@@ -45,6 +45,12 @@ import Testing
         #expect(clients.compactMap { $0["requests"]?.uint64 }.reduce(0, +) == 305)
     }
 
+    @Test func aStallDoesNotLengthenTheWindow() {
+        for step in 1...11 { traffic.rotate(now: UInt64(step) * Self.interval) }
+        traffic.rotate(now: 20 * Self.interval)
+        #expect(traffic.recent(now: 20 * Self.interval).nanoseconds == 11 * Self.interval)
+    }
+
     @Test func theLabelOfAnIdleTokenIsFreed() {
         count("old", from: ClientOrigin(address: "10.0.0.1"))
         traffic.rotate(now: Self.interval)

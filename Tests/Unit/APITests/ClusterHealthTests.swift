@@ -31,6 +31,7 @@ import Testing
         /// Nil for a leader of 0.5.
         var redundancy: Redundancy?
         var commitObstacle: String?
+        var leaderTroubles: [Trouble] = []
         var problemAges = ProblemAges()
         var tlsFailures: [String: String] = [:]
     }
@@ -63,6 +64,7 @@ import Testing
         status.commitObstacle = seen.commitObstacle
         var figures = NodeFigures()
         figures.troubles = seen.troubles
+        figures.leaderTroubles = seen.leaderTroubles
         figures.problemAges = seen.problemAges
         figures.tlsFailures = seen.tlsFailures
         return NodeState(status: status, clientAddress: nil, figures: figures)
@@ -110,6 +112,13 @@ import Testing
         other.troubles = [.diskFull("n3")]
         #expect(
             try document(own, [nil, other])["verdict"]?.string == "CRITICAL: \(Trouble.noSpace(["n1", "n3"]).message)")
+    }
+
+    @Test func theLeadersOutageIsRelayedOnlyWhileItsReportIsMissing() throws {
+        var other = Seen(leader: "n2")
+        other.leaderTroubles = [.noSpace(["n2", "n3"])]
+        #expect(try document(Seen(leader: "n2"), [nil, other])["status"] == "critical")
+        #expect(try document(Seen(leader: "n2"), [Seen(role: .leader, leader: "n2"), other])["status"] == "healthy")
     }
 
     @Test func aMajorityThatFailsInTLSIsNotAdvisedToRestart() throws {

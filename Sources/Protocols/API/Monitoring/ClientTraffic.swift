@@ -36,7 +36,8 @@ public final class ClientTraffic {
 
     /// The interval at which ``rotate(now:)`` must be called.
     public static let intervalMilliseconds: UInt64 = 5_000
-    private static let windowIntervals = 12
+    /// Intervals that began earlier end at a rotation. It is a minute, less half an interval for the delay of a timer.
+    private static let windowNanoseconds: UInt64 = 57_500_000_000
     /// Further addresses share one account.
     private static let maximumAccounts = 10_000
     /// Further tokens share the label ``otherTokens``.
@@ -90,7 +91,7 @@ public final class ClientTraffic {
     public func rotate(now: UInt64) {
         collect(now: now)
         rotations += 1
-        intervals = intervals.suffix(Self.windowIntervals - 1) + [(now, [])]
+        intervals = intervals.filter { now - $0.start < Self.windowNanoseconds } + [(now, [])]
         for account in accounts.values.filter({ $0.lastUse < intervals[0].start }) {
             account.isListed = false
             accounts[account.client] = nil

@@ -52,10 +52,14 @@ public struct MemberList {
 
     /// `GET /v1/members/prometheus`, in the format of Prometheus's HTTP service discovery. It names no scheme, so that
     /// a token is never sent without the TLS that Prometheus is configured with.
-    /// - Parameter isLoopback: tells whether a host is a loopback address.
-    public func targets(ofClientPorts: Bool, isLoopback: (String) -> Bool) -> HTTPResponse {
+    /// - Parameters:
+    ///   - own: this node's client address, which a standalone node does not publish.
+    ///   - isLoopback: tells whether a host is a loopback address.
+    public func targets(ofClientPorts: Bool, own: String?, isLoopback: (String) -> Bool) -> HTTPResponse {
         let groups: [JSONValue] = status.configuration.members.compactMap { member in
-            guard let target = ofClientPorts ? clientTarget(of: member, isLoopback) : member.address else { return nil }
+            guard let target = ofClientPorts ? clientTarget(of: member, own, isLoopback) : member.address else {
+                return nil
+            }
             return ["targets": [.string(target)], "labels": ["instance": .string(member.name)]]
         }
         return .json(.ok, JSONValue.array(groups).encoded)
@@ -63,8 +67,9 @@ public struct MemberList {
 
     /// The loopback address of a member on another machine would lead to the wrong node. Its machine's address makes
     /// the scrape fail instead, which an alert reports.
-    private func clientTarget(of member: Member, _ isLoopback: (String) -> Bool) -> String? {
-        guard let text = clientAddress(of: member)?.split(separator: "://").last.map(String.init) else { return nil }
+    private func clientTarget(of member: Member, _ own: String?, _ isLoopback: (String) -> Bool) -> String? {
+        let address: String? = clientAddress(of: member) ?? (member.name == status.nodeID ? own : nil)
+        guard let text = address?.split(separator: "://").last.map(String.init) else { return nil }
         guard let client = HostPort(text), isLoopback(client.host), let host = HostPort(member.address)?.host,
             !isLoopback(host), status.configuration.members.contains(where: { HostPort($0.address)?.host != host })
         else { return text }
