@@ -15,6 +15,8 @@ public struct Confirmation {
     private var standstill: (index: LogIndex, since: Instant)?
     /// The reason why nothing commits. It lasts until the commit index moves, whoever leads meanwhile.
     public private(set) var obstacle: String?
+    /// The obstacle in the last heartbeat. It holds also if this node, as the former leader, knows of later commits.
+    public private(set) var leadersObstacle: String?
     private var obstructedIndex: LogIndex = 0
     /// The reasons why this leader cannot connect to send entries. Never iterated.
     private var logFailures: [Member.Number: String] = [:]
@@ -62,6 +64,7 @@ public struct Confirmation {
 
     /// Takes the obstacle in a heartbeat of the present leader.
     public mutating func note(_ view: LeaderView) {
+        leadersObstacle = view.obstacle
         if let reason = view.obstacle { obstruct(at: view.committed.index, reason) }
     }
 

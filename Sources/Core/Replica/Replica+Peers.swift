@@ -48,8 +48,7 @@ extension Replica {
         case .timeoutNow: stepEngine(.timeoutNow)
         case .heartbeat(let heartbeat):
             stepEngine(.heartbeat(heartbeat))
-            if let view = heartbeat.view, view.obstacle != nil, raft.leader?.instance == request.header.sender.instance
-            {
+            if let view = heartbeat.view, raft.leader?.instance == request.header.sender.instance {
                 confirmation.note(view)
             }
         case .readIndex, .renewLeases:

@@ -78,7 +78,7 @@ extension Replica {
             confirmation.obstruction(leader: raft.leader, now: now) != nil
             || !raft.isLeader
                 && now.milliseconds(since: freshness.awaited?.since ?? now) >= 2 * settings.requestTimeoutMilliseconds
-        status.commitObstacle = confirmation.obstacle
+        status.commitObstacle = confirmation.obstacle ?? (raft.isLeader ? nil : confirmation.leadersObstacle)
         status.peers = peerStatuses(configuration, now: now)
         status.backlogBytes = raft.uncommittedBytes
         status.leaderPriority = settings.placement.priority

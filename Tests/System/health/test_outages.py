@@ -8,7 +8,7 @@ import pytest
 from testbed.namespaces import obstacle
 from testbed.support.waiting import eventually
 
-from .faulty_cluster import FAULTS, FaultyCluster, accepts_write, full_disk
+from .faulty_cluster import FAULTS, FaultyCluster, accepts_write, foreign_certificate, full_disk, hang
 from .promtool import Scrape, fired_alerts
 
 pytestmark = [pytest.mark.root, pytest.mark.debian("iproute2", "prometheus")]
@@ -164,3 +164,17 @@ def test_an_outage_pages_once_and_nothing_else_does(request, cleanup, programs, 
         failures += [f"{description}: {text}" for text in judge(history, tmp_path)]
         wait_recovered(faulty.nodes)
     assert not failures, "\n".join(failures)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("fault", [full_disk, hang], ids=lambda fault: fault.__name__)
+def test_a_former_leader_that_reaches_nobody_reports_the_outage(cleanup, programs, tmp_path, fault):
+    if reason := obstacle():
+        pytest.skip(reason)
+    faulty = FaultyCluster(cleanup, programs, tmp_path, 3)
+    wait_recovered(faulty.nodes)
+    leader = faulty.cluster.wait_leader()
+    other = next(node for node in faulty.nodes if node is not leader)
+    with faulty.suffering([(fault, other), (foreign_certificate, leader)]):
+        history = eventually("a lasting state", lambda: lasting_state(faulty.nodes))
+    assert judge(history, tmp_path) == []
