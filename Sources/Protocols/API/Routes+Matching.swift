@@ -112,7 +112,7 @@ public struct Routes: Sendable {
     /// - Parameter route: its number; see ``policy(for:)``.
     public subscript(route: Int?) -> Route? { route.map { routes[$0] } }
 
-    /// How the requests of a route are counted.
+    /// The kind of a route, and whether the time of its requests is counted.
     @inline(__always)
     public func profile(of route: Int?) -> (kind: RouteKind, isTimed: Bool) {
         if let route { profiles[route] } else { (.other, false) }

@@ -5,7 +5,7 @@ import StateMachine
 public final class ClientOrigin {
     /// The IP address.
     public let address: String
-    /// Where ``ClientTraffic`` has counted its last request, and for which caller, kind and rotation that holds.
+    /// The account and tally of its last request in ``ClientTraffic``, and the caller, kind and rotation of that tally.
     var account: ClientTraffic.Account?
     var tally = RequestTally(token: "")
     var counted: Caller?
